@@ -1,8 +1,10 @@
 import type { Clock } from '../contracts/clock.ts';
 import { MILLISECOND } from '../lib/duration.ts';
+import { getOrCreate } from '../lib/get-or-create.ts';
 
 /** The longest delay that `setTimeout` supports: 31 bits of milliseconds. */
 const TIMER_DELAY_NS_MAX = 0x7fff_ffff * MILLISECOND;
+const SLEEPERS = new WeakMap<AbortSignal, Set<() => void>>();
 
 /**
  * The machine's monotonic clock, counted from now. Its timers tick in milliseconds: on an idle
@@ -31,11 +33,26 @@ async function sleepWithTimer(ns: number, signal: AbortSignal | undefined): Prom
   await new Promise<void>((resolve) => {
     const end = (): void => {
       clearTimeout(timeout);
-      signal?.removeEventListener('abort', end);
+      stopListening?.();
       resolve();
     };
     // Round up, because a timer that fires slightly early would have to be set again.
     const timeout = setTimeout(end, Math.ceil(ns / MILLISECOND));
-    signal?.addEventListener('abort', end, { once: true });
+    const stopListening = signal && listenForAbort(signal, end);
   });
+}
+
+/** All clients sleep on one signal, and `addEventListener` takes linear time, so they share a listener. */
+function listenForAbort(signal: AbortSignal, end: () => void): () => void {
+  const sleepers = getOrCreate(SLEEPERS, signal, () => new Set<() => void>());
+  if (sleepers.size === 0) signal.addEventListener('abort', wakeSleepers);
+  sleepers.add(end);
+  return () => {
+    sleepers.delete(end);
+    if (sleepers.size === 0) signal.removeEventListener('abort', wakeSleepers);
+  };
+}
+
+function wakeSleepers(this: AbortSignal): void {
+  for (const end of SLEEPERS.get(this) ?? []) end();
 }

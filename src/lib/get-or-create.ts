@@ -1,5 +1,9 @@
 /** Like `Map.prototype.getOrInsertComputed`, which Node 24 lacks. */
-export function getOrCreate<K, V>(map: Map<K, V>, key: K, create: () => V): V {
+export function getOrCreate<K, V>(
+  map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
+  key: K,
+  create: () => V,
+): V {
   const value = map.get(key) ?? create();
   map.set(key, value);
   return value;

@@ -1,5 +1,5 @@
 import { decodeFromCompressedBase64, encodeIntoCompressedBase64 } from 'hdr-histogram-js';
-import { emptyHistogram } from './histogram.ts';
+import { computeMean, emptyHistogram } from './histogram.ts';
 
 /** The histogram's resolution is one microsecond; a loopback round trip takes tens of them. */
 const HISTOGRAM_RESOLUTION_NS = 1_000;
@@ -65,13 +65,13 @@ export class LatencyHistogram {
   }
 
   summary(): LatencySummary {
-    const { totalCount, minNonZeroValue, maxValue, mean } = this.#histogram;
+    const { totalCount, minNonZeroValue, maxValue } = this.#histogram;
     const hasZero = totalCount > 0 && this.#histogram.getValueAtPercentile(0) === 0;
     const min = totalCount === 0 || hasZero ? 0 : minNonZeroValue;
     return {
       count: totalCount,
       minNs: min * HISTOGRAM_RESOLUTION_NS,
-      meanNs: totalCount === 0 ? 0 : Math.round(mean * HISTOGRAM_RESOLUTION_NS),
+      meanNs: Math.round(computeMean(this.#histogram) * HISTOGRAM_RESOLUTION_NS),
       p50Ns: this.quantileNs(0.5),
       p90Ns: this.quantileNs(0.9),
       p95Ns: this.quantileNs(0.95),

@@ -31,7 +31,7 @@ const BUNDLED_DEPENDENCIES: readonly BundledDependency[] = [
   { name: 'zod', exports: ['z'], optional: [] },
   {
     name: 'hdr-histogram-js',
-    exports: ['build', 'decodeFromCompressedBase64', 'encodeIntoCompressedBase64'],
+    exports: ['build', 'JsHistogram', 'decodeFromCompressedBase64', 'encodeIntoCompressedBase64'],
     optional: [],
   },
 ];

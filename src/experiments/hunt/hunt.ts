@@ -8,6 +8,7 @@ import { FINAL_RECOVERY_NS } from '../../harness/faults/plan.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { EXIT, worstExit, interruptExit } from '../../lib/exit-codes.ts';
 import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
+import { unlessAborted } from '../../lib/unless-aborted.ts';
 import { describeClusterFinding, exitCodeName } from '../../report/index.ts';
 import { classifyRunExit, type SearchRun, tolerateInconclusiveRuns } from '../outcome/run-class.ts';
 import { countInjectedFaults } from './coverage.ts';
@@ -102,6 +103,7 @@ class Hunt {
   readonly #startMs = performance.now();
   readonly #searchEnded = new AbortController();
   readonly #budgetSpent = new AbortController();
+  readonly #firstResult = Promise.withResolvers<void>();
   readonly #queue = new KeyedSerialQueue();
   readonly #counts = { passed: 0, failed: 0, inconclusive: 0 };
   readonly #passed = new PassedTrials();
@@ -195,6 +197,8 @@ class Hunt {
     const signal = AbortSignal.any([this.#request.signal, this.#searchEnded.signal]);
     const admitting = AbortSignal.any([signal, this.#budgetSpent.signal]);
     for (;;) {
+      // Nodes that are starting leave cores idle, so only the end of a trial shows that the load is on.
+      if (isExtra) await unlessAborted(this.#firstResult.promise, admitting);
       // One at a time, so that each measurement includes the trial that the previous one admitted.
       if (isExtra) await this.#queue.run('admit', () => waitForIdleCores(admitting));
       const leftNs = budgetNs - this.#elapsedNs() - this.#startupNs - FINAL_RECOVERY_NS / 2;
@@ -206,6 +210,7 @@ class Hunt {
       const isCutShort = signal.aborted && classifyRunExit(result.exit) !== 'failed';
       const ended = { number, trial, result, newStates: 0, elapsedNs: this.#elapsedNs() };
       await this.#queue.run('record', () => this.#record(ended, isCutShort));
+      this.#firstResult.resolve();
       if (this.#lastProblem?.number !== number)
         await rm(directory, { recursive: true, force: true });
     }

@@ -29,6 +29,8 @@ const DENSE_SHARE = { firstCycle: 0.25, later: 0.4, withoutLeader: 0.65 };
 interface Round extends Pick<Trial, 'faults' | 'isExact'> {
   readonly scenario: HuntScenario | undefined;
   readonly isClassic: boolean;
+  /** Whether the nodes must run under the system call filter. */
+  readonly isFiltered: boolean;
   /** Includes the expected waits for goals. */
   readonly lengthNs: number;
 }
@@ -42,7 +44,7 @@ export interface RoundRequest {
   readonly auditNs: number;
   /** A calibration has a single round. */
   readonly isCalibration: boolean;
-  /** Whether the trial may have faults that need the system call filter. */
+  /** Whether a dense round may put a trial under the system call filter by beginning it. */
   readonly mayUseFilter: boolean;
   /** Whether the user has named the faults, each of which must then show its evidence. */
   readonly areFaultsNamed: boolean;
@@ -50,6 +52,8 @@ export interface RoundRequest {
 
 export interface DrawnRounds extends Pick<Trial, 'faults' | 'isExact' | 'rounds'> {
   readonly load: HuntScenario['load'];
+  /** Whether most operations should be writes, also in an open loop. */
+  readonly isWriting: boolean;
   readonly lengthNs: number;
   readonly needsAudit: boolean;
   /** Whether a scenario has its first turn. */
@@ -104,33 +108,36 @@ export class RoundPlanner {
           measureAuditExcessNs(one, request) + denseNs <= Math.max(denseNs, context.limits.endNs),
       );
     const isDenseTrial = !isCalibration && this.#measureDenseDeficitNs(context) >= denseNs;
-    const first = isDenseTrial ? undefined : usable[0];
-    const load = first?.load === 'writes' ? 'writes' : (first?.load ?? 'any');
-    const isOfLoad = (one: HuntScenario): boolean =>
-      (one.load === 'writes') === (load === 'writes');
     const rounds: Round[] = [];
     for (let leftNs = context.limits.endNs; ;) {
-      const isDenseDue = rounds.length > 0 && this.#measureDenseDeficitNs(context) >= denseNs / 2;
-      const own = { ...request, context: limitRound(context, leftNs, rounds.length === 0) };
+      const [first] = rounds;
+      const own = { ...request, context: limitRound(context, leftNs, first === undefined) };
       const candidates = usable.filter(
-        (one) =>
-          isOfLoad(one) &&
-          (rounds.length === 0 || measureAuditExcessNs(one, request) + denseNs <= leftNs),
+        (one) => first === undefined || measureAuditExcessNs(one, request) + denseNs <= leftNs,
       );
-      const prefersDense = isDenseDue || (isDenseTrial && rounds.length === 0);
+      // A heavy load or the filter slows a dense round down, and the other scenarios are waiting.
+      const isHurried = this.#cycle === 0 && context.hasLeader && isCostly(first);
+      const prefersDense =
+        first === undefined
+          ? isDenseTrial
+          : !isHurried && this.#measureDenseDeficitNs(context) >= denseNs / 2;
       const round =
         (prefersDense ? this.#drawDenseRound(own, rounds, random) : undefined) ??
         this.#drawScenarioRound(own, candidates, rounds, random) ??
-        this.#drawDenseRound(own, rounds, random);
+        (isHurried && this.#agenda.length > 0
+          ? undefined
+          : this.#drawDenseRound(own, rounds, random));
       if (round === undefined) break;
       rounds.push(round);
-      this.#plannedNs.all += round.lengthNs;
+      if (!isHurried) this.#plannedNs.all += round.lengthNs;
       if (round.scenario === undefined) this.#plannedNs.dense += round.lengthNs;
       leftNs -= round.lengthNs + ROUND_GAP_NS + measureAuditExcessNs(round.scenario, request);
       if (isCalibration || leftNs < LAST_ROUND_SHARE_MIN * denseNs) break;
     }
-    const needsOpenLoop = rounds.some(({ scenario }) => scenario?.load === 'open');
-    return { ...chainRounds(rounds, request), load: needsOpenLoop ? 'open' : load };
+    const loads = rounds.map(({ scenario }) => scenario?.load);
+    const isWriting = loads.includes('writes');
+    const load = loads.includes('open') ? 'open' : isWriting ? 'writes' : 'any';
+    return { ...chainRounds(rounds, request), load, isWriting };
   }
 
   #measureDenseDeficitNs({ hasLeader }: ScenarioMeans): number {
@@ -140,7 +147,7 @@ export class RoundPlanner {
   }
 
   #drawScenarioRound(
-    { context, mayUseFilter, isCalibration }: RoundRequest,
+    { context, isCalibration }: RoundRequest,
     candidates: readonly HuntScenario[],
     earlier: readonly Round[],
     random: SeededRandomGenerator,
@@ -158,15 +165,13 @@ export class RoundPlanner {
         random,
       );
       const { faults, isExact } = toTimedSchedule(scenario.draw(schedule), context);
-      const isFirst = earlier.length === 0;
-      const fits =
-        isFirst ||
-        (isExact === earlier[0]?.isExact && (mayUseFilter || !usesFilter(faults, context)));
-      // A scenario that needs more time than is left draws no faults.
-      if (faults.length === 0 || !fits) continue;
-      this.#agenda = this.#agenda.filter((one) => one !== scenario);
       const lengthNs = Math.max(findEndNs(faults), schedule.expectedEndNs);
-      return { scenario, faults, isExact, isClassic, lengthNs };
+      const isFiltered = usesFilter(faults, context);
+      const round = { scenario, faults, isExact, isClassic, isFiltered, lengthNs };
+      // A scenario that needs more time than is left draws no faults.
+      if (faults.length === 0 || !canShareTrial(earlier[0] ?? round, round)) continue;
+      this.#agenda = this.#agenda.filter((one) => one !== scenario);
+      return round;
     }
     return undefined;
   }
@@ -179,21 +184,33 @@ export class RoundPlanner {
     // Faults with exact timing drift, so only a sequence guarantees that they never overlap.
     const { limits, mayOverlap: isExact } = context;
     if (earlier.some((one) => one.isExact !== isExact)) return undefined;
+    const allowsFilter = earlier[0]?.isFiltered ?? mayUseFilter;
     const unfiltered = limits.faults.filter((one) => !needsFilter(one));
     const longestNs = SECOND + (limits.faultDuration?.maxNs ?? limits.unitNs);
     if (earlier.length > 0 && limits.endNs < longestNs) return undefined;
     const faults = this.#search.drawSchedule(
       {
         ...limits,
-        faults: mayUseFilter || unfiltered.length === 0 ? limits.faults : unfiltered,
+        faults: allowsFilter || unfiltered.length === 0 ? limits.faults : unfiltered,
         endNs: Math.max(longestNs, Math.min(limits.endNs, scale(DENSE_LENGTH, context))),
         endNsMax: 0,
       },
       random,
     );
     if (faults.length === 0) return undefined;
-    return { scenario: undefined, faults, isExact, isClassic: false, lengthNs: findEndNs(faults) };
+    const [isFiltered, lengthNs] = [usesFilter(faults, context), findEndNs(faults)];
+    return { scenario: undefined, faults, isExact, isClassic: false, isFiltered, lengthNs };
   }
+}
+
+/** The filter slows a store down, and a closed loop of writes would change what other scenarios test. */
+function canShareTrial(first: Round, other: Round): boolean {
+  if (first.isExact !== other.isExact || first.isFiltered !== other.isFiltered) return false;
+  return isCostly(first) === isCostly(other);
+}
+
+function isCostly(round: Round | undefined): boolean {
+  return round?.isFiltered === true || round?.scenario?.load === 'writes';
 }
 
 function scale(

@@ -67,6 +67,8 @@ const SLOW_FAULT_LIMITS: ReadonlyMap<FaultEffect, number> = new Map([
 /** Log-uniform ranges, in units: faults that end before an election, and faults that span several. */
 const DURATION_UNITS = { min: 0.5, max: 4 };
 const GAP_UNITS = { min: 0.3, max: 2.5 };
+/** A schedule scales all its times by one of these factors. Rapid faults interrupt each recovery. */
+const TEMPOS = [1, 0.5, 0.5];
 const LEADER_SHAPE_PROBABILITY = 0.4;
 const FOLLOW_UP_PROBABILITY = 0.4;
 const ON_WRITE_PROBABILITY = 0.3;
@@ -88,11 +90,14 @@ export function faultTimeUnitNs(failoverNs: number | undefined): number {
  * @param round - the number of schedules drawn before
  */
 export function drawSchedule(
-  limits: ScheduleLimits,
+  given: ScheduleLimits,
   round: number,
   random: SeededRandomGenerator,
 ): readonly TrialFault[] {
-  if (limits.faults.length === 0) return [];
+  if (given.faults.length === 0) return [];
+  // Faults that must not overlap wait for a settled cluster anyway.
+  const tempo = given.faultsAtOnce > 1 ? random.pick(TEMPOS) : 1;
+  const limits = { ...given, unitNs: tempo * given.unitNs };
   const swarm = { ...limits, faults: drawKinds(limits.faults, round, random) };
   const lanes = Math.max(
     random.integer(1, limits.faultsAtOnce),

@@ -16,7 +16,7 @@ const UNKNOWN_FAILOVER_NS = 2 * SECOND;
 export class StoreProfile {
   /** The measured time from a fault on the leader to the next election. */
   failoverNs: number | undefined;
-  /** The throughput of a closed loop. */
+  /** The peak throughput of a closed loop. */
   okPerSecond: number | undefined;
   readonly #declaredFailoverNs: number | undefined;
   #latencyNs: number | undefined;
@@ -38,11 +38,8 @@ export class StoreProfile {
     { rate }: ReplayOptions,
   ): void {
     this.failoverNs ??= measureFailoverNs(faults);
-    const started = workloads.reduce(
-      (sum, { record }) => sum + (record.load?.startedPerSecond ?? 0),
-      0,
-    );
-    if (rate === undefined && started > 0) this.okPerSecond ??= started;
+    const peak = rate === undefined ? measurePeakThroughput(workloads) : 0;
+    if (peak > (this.okPerSecond ?? 0)) this.okPerSecond = peak;
     const medians = (statistics?.rows ?? []).flatMap(({ outcome, latency }) =>
       outcome === 'ok' ? latency.p50Ns : [],
     );
@@ -81,4 +78,15 @@ export class StoreProfile {
       operationTimeout: `${Math.ceil(clientNs / MILLISECOND)}ms`,
     };
   }
+}
+
+/** Faults block the clients for much of a trial, so its mean throughput says little. */
+function measurePeakThroughput(workloads: readonly TrialWorkload[]): number {
+  const rates = new Map<number, number>();
+  for (const { record } of workloads) {
+    const { points = [], intervalNs = SECOND } = record.statistics?.series ?? {};
+    for (const { startNs, ok } of points)
+      rates.set(startNs, (rates.get(startNs) ?? 0) + (ok * SECOND) / intervalNs);
+  }
+  return Math.max(0, ...rates.values());
 }

@@ -41,7 +41,7 @@ export function drawSettings(
   const { target, clusterKind } = config;
   const common = findCommonSettings(config);
   const { always = {}, sometimes = [] } = target.huntSettings ?? {};
-  const isWriting = trial?.load === 'writes';
+  const isWriting = trial?.isWriting === true;
   // One of the groups may make snapshots frequent, but Gong cannot know which.
   const probability = isWriting && trial.hasClassic ? 1 : OPTIONAL_SETTINGS_PROBABILITY;
   const groups = (trial === undefined || !clusterKind.startsNodes ? [] : sometimes)

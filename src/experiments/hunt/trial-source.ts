@@ -64,6 +64,8 @@ const HEAVY_TARGET_UNIT_NS = 3 * SECOND;
  */
 const OPEN_LOOP = { probability: 0.8, rates: [100, 100, 300], clients: 150, costlyClients: 24 };
 const OPEN_LOOP_RATE_PER_WORKLOAD_MIN = 50;
+/** An open loop near the measured throughput would overload a store that recovers from a fault. */
+const OPEN_LOOP_THROUGHPUT_SHARE = 0.4;
 const CLOSED_LOOP_CLIENTS = { perNode: [2, 6], perWritingNode: 6, perWorkloadMin: 4 };
 const SESSIONS_PROBABILITY = 0.5;
 
@@ -199,7 +201,9 @@ export class TrialSource {
       this.#audits.admit({ seed, lengthNs, auditNs: hasTime ? auditNs : Infinity, isUrgent });
     const load = isFirst || (isQuiet && drawnRounds.load === 'any') ? 'closed' : drawnRounds.load;
     const { few, many } = KEY_OPERATIONS;
-    const keyOps = load === 'open' ? few : random.pick([few, many]);
+    // A watch needs a key that its client has seen before.
+    const hasWatches = mix.some(({ config }) => config.workload.functions.includes('watch'));
+    const keyOps = hasWatches ? many : load === 'open' ? few : random.pick([few, many]);
     const drawn: ReplayOptions = {
       ...(space.base.clusterKind.startsNodes && { nodes: String(cluster.nodes) }),
       ...client,
@@ -357,10 +361,8 @@ export class TrialSource {
       least * mix.length,
       load === 'open' ? Math.max(...rates) : random.pick(rates),
     );
-    const rate = Math.max(
-      least,
-      Math.min(wanted, Math.round(this.#profile.okPerSecond ?? Infinity)),
-    );
+    const most = OPEN_LOOP_THROUGHPUT_SHARE * (this.#profile.okPerSecond ?? Infinity);
+    const rate = Math.max(least, Math.min(wanted, Math.round(most)));
     return { concurrency: String(clients), rate: `${rate}/s` };
   }
 }
