@@ -13,8 +13,11 @@ import type {
 const FAULT_NS = 200 * MILLISECOND;
 /** The clients write for this long before a fault without a site, so that the nodes take snapshots. */
 const WRITING_NS = 1_500 * MILLISECOND;
-/** A node appends to a torn log for this long, and must then recover from that log again. */
-const APPENDING_NS = 600 * MILLISECOND;
+/**
+ * A node appends to a torn log for one failover time or this long, and must then recover from that
+ * log again. In a longer time, a compaction would replace the log.
+ */
+const APPENDING_NS_MIN = 300 * MILLISECOND;
 /** A fault waits this long for the store to serve again after the previous one, so that a stall can show. */
 const STARTUP_NS_MAX = 40 * SECOND;
 /** The expected time for which a fault waits for its site. */
@@ -52,7 +55,7 @@ function addFaults(
     if (fault.isBeforeLoad === true) break;
     if (isAtSite(fault)) schedule.expectExtension(SITE_WAIT_NS);
     if (shape === 'short-write') {
-      schedule.atNs += APPENDING_NS;
+      schedule.atNs += Math.max(APPENDING_NS_MIN, failoverNs);
       schedule.add(schedule.find([isKill], 'all'), FAULT_NS, {
         on: 'write',
         waitNs: STARTUP_NS_MAX,
