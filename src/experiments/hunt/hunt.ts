@@ -308,6 +308,7 @@ class Hunt {
       scenarios,
       exit: result.exit,
       endedNs: ended.elapsedNs,
+      durationNs: Math.round(result.seconds * SECOND),
       faults: countInjectedFaults(result.record?.faults ?? []),
       newStates,
       directory,

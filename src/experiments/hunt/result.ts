@@ -64,6 +64,8 @@ export interface LoggedTrial {
   readonly exit: ExitCode;
   /** The end of the trial since the start of the hunt. */
   readonly endedNs: number;
+  /** Absent in older results. */
+  readonly durationNs?: number;
   /** The number of injected faults of each kind. */
   readonly faults: Readonly<Record<string, number>>;
   readonly newStates: number;

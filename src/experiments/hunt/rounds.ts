@@ -134,10 +134,7 @@ export class RoundPlanner {
       leftNs -= round.lengthNs + ROUND_GAP_NS + measureAuditExcessNs(round.scenario, request);
       if (isCalibration || leftNs < LAST_ROUND_SHARE_MIN * denseNs) break;
     }
-    const loads = rounds.map(({ scenario }) => scenario?.load);
-    const isWriting = loads.includes('writes');
-    const load = loads.includes('open') ? 'open' : isWriting ? 'writes' : 'any';
-    return { ...chainRounds(rounds, request), load, isWriting };
+    return chainRounds(rounds, request);
   }
 
   #measureDenseDeficitNs({ hasLeader }: ScenarioMeans): number {
@@ -266,7 +263,7 @@ function toTimedSchedule(
 }
 
 /** A scenario that needs the audit comes last, because a later restart could repair its damage. */
-function chainRounds(drawn: readonly Round[], request: RoundRequest): Omit<DrawnRounds, 'load'> {
+function chainRounds(drawn: readonly Round[], request: RoundRequest): DrawnRounds {
   const isAudited = ({ scenario }: Round): boolean => scenario?.needsAudit === true;
   const rounds = drawn.toSorted((a, b) => Number(isAudited(a)) - Number(isAudited(b)));
   const { context, leftNs, areFaultsNamed } = request;
@@ -292,8 +289,12 @@ function chainRounds(drawn: readonly Round[], request: RoundRequest): Omit<Drawn
       ...(hasOptional && one.scenario === undefined && !isPrimary(fault) && { isOptional: true }),
     }));
   });
+  const loads = rounds.map(({ scenario }) => scenario?.load);
+  const isWriting = loads.includes('writes');
   return {
     faults,
+    load: loads.includes('open') ? 'open' : isWriting ? 'writes' : 'any',
+    isWriting,
     isExact: first?.isExact ?? context.mayOverlap,
     rounds: rounds.map(({ scenario }) => scenario?.name),
     lengthNs,

@@ -178,7 +178,10 @@ export class TrialSource {
     const random = makeRandom(seed).fork('trial');
     const isFirst = number === 1;
     const defaultCluster = this.#dropFutileFaults(defined(space.clusters[0], 'no cluster'));
-    const isNewCycle = this.#rounds.renewAgenda(describeMeans(defaultCluster, this.#options), random);
+    const isNewCycle = this.#rounds.renewAgenda(
+      describeMeans(defaultCluster, this.#options),
+      random,
+    );
     const mix = this.#workloads.draw(isFirst, random);
     const sized = isFirst || this.#rounds.cycle === 0 ? defaultCluster : this.#drawCluster(random);
     const cluster = number % 2 === 1 ? dropExcusingFaults(sized, mix) : sized;

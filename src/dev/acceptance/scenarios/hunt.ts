@@ -101,11 +101,11 @@ export const huntSound: Scenario = {
   name: 'hunt-sound',
   promise:
     'hunts of 15 minutes find nothing in the reference node, both Go stores and etcd, and ' +
-    'under 10 % of their trials are inconclusive',
+    'at most a tenth of their time is inconclusive',
   nightlyOnly: 'a short hunt adds little to the other runs with faults',
   isLengthy: true,
   async run(context) {
-    const { id, isShort, has } = context;
+    const { id, isShort, has, log } = context;
     await using directory = await createTempDirectory();
     for (const name of selectTargets(['raft', 'go-raft', 'go-shard', 'etcd'])) {
       const isGo = name.startsWith('go-');
@@ -118,10 +118,14 @@ export const huntSound: Scenario = {
       };
       const target = { 'go-raft': GO_RAFT_TARGET, 'go-shard': GO_SHARD_TARGET }[name] ?? name;
       const flags = `--target ${target} --budget ${isShort ? '1m' : '15m'} --no-shrink`;
-      const { exit, found, trials } = await hunt(flags, path.join(ROOT, 'results'), context, env);
+      const { exit, found, trialLog } = await hunt(flags, path.join(ROOT, 'results'), context, env);
       must(exit === 0, `${name}: exit ${exit} ${found?.directory ?? ''}`);
-      const share = trials.inconclusive / (trials.passed + trials.inconclusive);
-      must(isShort || share < INCONCLUSIVE_SHARE_MAX, `${name}: ${JSON.stringify(trials)}`);
+      const sumNs = (trials: typeof trialLog): number =>
+        trials.reduce((sum, { durationNs = 0 }) => sum + durationNs, 0);
+      const share = sumNs(trialLog.filter((one) => one.exit !== 0)) / sumNs(trialLog);
+      const text = `${name}: ${(100 * share).toFixed(1)} % of the time was inconclusive`;
+      log(text);
+      must(isShort || share <= INCONCLUSIVE_SHARE_MAX, text);
     }
   },
 };

@@ -1,39 +1,44 @@
 // Hunts for planted bugs on real processes. The same command resumes an interrupted benchmark.
 // npm run bench:detection -- [SUITE|BUG…] [--budget 90s] [--seed N] [--seeds 3] [--gong FILE]
+//   [--draw N] [--shrink]
 import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import type { HuntResult } from '../../../experiments/hunt/result.ts';
+import { makeRandom } from '../../../lib/prng.ts';
 import { markdownTable } from '../../../report/markdown.ts';
-import {
-  createTempDirectory,
-  formatProcessResult,
-  GONG_PROGRAM,
-  hasJsonResult,
-  ROOT,
-  startProcess,
-} from '../../acceptance/gong.ts';
+import { createTempDirectory, GONG_PROGRAM, ROOT } from '../../acceptance/gong.ts';
 import { type Detection, DetectionJournal } from './journal.ts';
+import { runHunt } from './run-hunt.ts';
 import { DETECTION_SUITES, type DetectionSuite } from './suites.ts';
+
+/** Enough for ten runs of a replay that could not be shortened. */
+const SHRINK_BUDGET = '6m';
 
 const { values, positionals } = parseArgs({
   options: {
     budget: { type: 'string' },
     seed: { type: 'string' },
     seeds: { type: 'string' },
+    // Hunts only this many of the selected bugs, which the first seed draws.
+    draw: { type: 'string' },
+    // Shrinks each finding, and reports how often its replay fails.
+    shrink: { type: 'boolean' },
     // The `gong.mjs` of another version.
     gong: { type: 'string', default: GONG_PROGRAM },
   },
   allowPositionals: true,
 });
 const known = DETECTION_SUITES.flatMap(({ name, bugs }) => [name, ...bugs]);
+const isNamed = (name: string): boolean => positionals.length === 0 || positionals.includes(name);
 const isNumber = (text = '1'): boolean => /^[1-9]\d*$/.test(text);
 if (
   !positionals.every((name) => known.includes(name)) ||
-  ![values.seed, values.seeds].every(isNumber)
+  ![values.seed, values.seeds, values.draw].every(isNumber)
 ) {
   const suites = DETECTION_SUITES.map(({ name }) => name).join(', ');
-  process.stderr.write(`name bugs or the suites ${suites}; --seed and --seeds take integers\n`);
+  process.stderr.write(
+    `name bugs or the suites ${suites}; --seed, --seeds and --draw take integers\n`,
+  );
   process.exit(64);
 }
 const id = `detection-${process.pid}`;
@@ -47,23 +52,19 @@ function hasFired(bug: string, runDirectory: string): boolean {
 }
 
 async function hunt(suite: DetectionSuite, bug: string, seed: string, env: NodeJS.ProcessEnv) {
-  const args = ['hunt', ...suite.plant(bug), '--budget', values.budget ?? suite.budget];
-  args.push('--seed', seed, '--no-shrink', '--json', '--results-dir', scratch.path);
-  const ended = await startProcess([path.resolve(values.gong), ...args], { id, env }).ended;
-  const result: HuntResult | undefined = hasJsonResult(ended.stdout)
-    ? JSON.parse(ended.stdout)
-    : undefined;
-  // An interrupted or broken hunt must not be stored as a miss.
-  if (result === undefined || result.exit >= 64)
-    throw new Error(`${bug}: ${formatProcessResult(ended)}`);
+  const flags = [...suite.plant(bug), '--budget', values.budget ?? suite.budget, '--seed', seed];
+  flags.push(...(values.shrink ? ['--shrink-budget', SHRINK_BUDGET] : ['--no-shrink']));
+  const result = await runHunt(values.gong, [...flags, '--results-dir', scratch.path], { id, env });
   const finding = result.findings.find(
     ({ directory }) => !suite.logsBugs || hasFired(bug, directory),
   );
   for (const other of finding === undefined ? result.findings : [])
     process.stderr.write(`${bug}  did not take effect before ${other.name}: ${other.sentence}\n`);
+  const { failed, runs } = finding?.reproduction ?? {};
+  const rate = runs === undefined ? '' : `; ${finding?.faults} faults, failed ${failed} of ${runs}`;
   const found = finding && {
     seconds: Math.round(finding.foundNs / 1e9),
-    name: finding.name.replace(`${result.target}: `, ''),
+    name: finding.name.replace(`${result.target}: `, '') + rate,
   };
   journal.append({ suite: suite.name, bug, seed, found: found ?? null });
   const outcome = found ? `${found.seconds} s  ${found.name}` : JSON.stringify(result.trials);
@@ -94,11 +95,18 @@ function report(
   return mean;
 }
 
+const first = Number(values.seed ?? journal.firstSeed);
+const selected = DETECTION_SUITES.flatMap((suite) =>
+  suite.bugs.filter((bug) => isNamed(suite.name) || isNamed(bug)).map((bug) => ({ suite, bug })),
+);
+const drawn = makeRandom(String(first))
+  .shuffle(selected)
+  .slice(0, Number(values.draw ?? Infinity));
 for (const suite of DETECTION_SUITES) {
-  const isWhole = positionals.length === 0 || positionals.includes(suite.name);
-  const bugs = suite.bugs.filter((bug) => isWhole || positionals.includes(bug));
+  const bugs = suite.bugs.filter((bug) =>
+    drawn.some((one) => one.suite === suite && one.bug === bug),
+  );
   if (bugs.length === 0) continue;
-  const first = Number(values.seed ?? journal.firstSeed);
   const length = Number(values.seeds ?? suite.seeds);
   const seeds = Array.from({ length }, (_, i) => String(first + i));
   const env = await suite.build(scratch.path, id);
@@ -106,6 +114,7 @@ for (const suite of DETECTION_SUITES) {
     for (const bug of bugs)
       if (!journal.find({ suite: suite.name, bug, seed })) await hunt(suite, bug, seed, env);
   }
+  const isWhole = bugs.length === suite.bugs.length;
   if (report(suite, bugs, seeds) < suite.foundMin && isWhole) process.exitCode = 1;
 }
 journal.remove();

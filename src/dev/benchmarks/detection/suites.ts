@@ -1,7 +1,9 @@
+import path from 'node:path';
 import { DEFECTS } from '../../../raft/defects/index.ts';
 import {
   buildGoRaftStore,
   buildGoShardStore,
+  GO_RAFT_DIR,
   GO_RAFT_TARGET,
   GO_SHARD_TARGET,
 } from '../../acceptance/own-stores.ts';
@@ -28,7 +30,8 @@ function defineGoRaftSuite(name: string, areas: readonly string[], ...flags: rea
   return {
     name,
     bugs: goRaftBugs.filter(({ area }) => areas.includes(area)).map((bug) => bug.name),
-    budget: '90s',
+    budget: '60s',
+    seeds: 2,
     build: async (directory: string, id: string) => ({
       GORAFT_PROGRAM: await buildGoRaftStore(directory, id),
     }),
@@ -55,12 +58,20 @@ export const DETECTION_SUITES: readonly DetectionSuite[] = [
   defineGoShardSuite('go-shard', false, 6),
   // These bugs test the hunt on unseen faults, so they must not be used to tune it.
   defineGoShardSuite('go-shard-late', true, 4),
-  { ...defineGoRaftSuite('go-protocol', ['protocol', 'snapshot']), seeds: 3, foundMin: 7 },
+  { ...defineGoRaftSuite('go-protocol', ['protocol', 'snapshot']), foundMin: 7 },
   // Two of these bugs cannot lose data on ext4.
   {
     ...defineGoRaftSuite('go-storage', ['storage'], '--storage-model', 'posix'),
-    seeds: 1,
     foundMin: 5,
+  },
+  // The documented weakness of this target would excuse each of these bugs in a trial with a kill.
+  {
+    ...defineGoRaftSuite('go-excused', []),
+    bugs: ['prev-term-unchecked', 'commit-beyond-match'],
+    budget: '2m',
+    seeds: 1,
+    foundMin: 1,
+    plant: (bug) => ['--target', path.join(GO_RAFT_DIR, 'weak-target.ts'), '--set', `bug=${bug}`],
   },
   {
     name: 'reference',

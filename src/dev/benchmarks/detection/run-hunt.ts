@@ -1,0 +1,23 @@
+import path from 'node:path';
+import type { HuntResult } from '../../../experiments/hunt/result.ts';
+import { formatProcessResult, hasJsonResult, startProcess } from '../../acceptance/gong.ts';
+
+/**
+ * Runs `gong hunt` of any version.
+ *
+ * @param program - the path of `gong.mjs`
+ * @throws if the hunt was interrupted or broken, which must not be stored as a measurement
+ */
+export async function runHunt(
+  program: string,
+  flags: readonly string[],
+  options: { readonly id: string; readonly env: NodeJS.ProcessEnv },
+): Promise<HuntResult> {
+  const args = [path.resolve(program), 'hunt', ...flags, '--json'];
+  const ended = await startProcess(args, options).ended;
+  const result: HuntResult | undefined = hasJsonResult(ended.stdout)
+    ? JSON.parse(ended.stdout)
+    : undefined;
+  if (result === undefined || result.exit >= 64) throw new Error(formatProcessResult(ended));
+  return result;
+}
