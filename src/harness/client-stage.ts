@@ -85,6 +85,7 @@ export class WorkloadStage {
       describeFaults: () => this.describeFaults(),
       endNs: () => this.#loadEndNs ?? this.#endedNs ?? options.clock.now(),
       record: (operation, isMutation) => this.#record(operation, isMutation),
+      waitForTurn: (signal) => this.#liveness?.waitForTurn(signal),
       onAcknowledgedWrite: () => this.nemesis.triggers.recordAcknowledgedWrite(),
     };
     const all = workloads.map((one) => one.options.workload);

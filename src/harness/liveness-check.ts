@@ -2,6 +2,7 @@ import type { Clock } from '../contracts/clock.ts';
 import type { NodeId } from '../contracts/names.ts';
 import { formatDuration, formatTimeSinceStart, MILLISECOND, SECOND } from '../lib/duration.ts';
 import { leavesMajorityOfEachRole, selectServingNodes } from '../lib/roles.ts';
+import { KeyedSerialQueue } from '../lib/serial-queue.ts';
 import type { ClusterFinding } from '../results/cluster-log.ts';
 import type { NemesisRunner } from './faults/runner.ts';
 import type { ClusterStatusPoller } from './observer.ts';
@@ -16,6 +17,12 @@ const FINAL_STALL_NS = SECOND / 2;
 const FINAL_QUIET_NS = FINAL_STALL_NS + 3 * CHECK_INTERVAL_NS;
 /** A store that commits this many entries while its writes time out is overloaded, not stalled. */
 const OVERLOAD_ENTRIES_MIN = 50;
+/**
+ * During these shares of the timeout, a stalled store gets few requests, so that it can recover from
+ * overload. The full load then returns, because few requests might all miss the node that serves.
+ */
+const RELIEF = { fromShare: 0.2, toShare: 0.7, intervalNs: 100 * MILLISECOND };
+const RELIEF_SHARE = RELIEF.toShare - RELIEF.fromShare;
 /** Every healthy node must have failed this many operations, since clients may avoid the leader. */
 const FAILURES_PER_NODE_MIN = 2;
 
@@ -64,8 +71,12 @@ export class LivenessChecker {
   readonly #silent = new Map<NodeId, number>();
   /** The highest commit index at the start of the current stall of writes. */
   #committedBefore = { sinceNs: -1, index: 0 };
+  /** Until when the load is reduced for a store that commits entries while its writes fail. */
+  #overloadedUntilNs = 0;
+  readonly #turns = new KeyedSerialQueue();
   #situation = '';
   #situationSinceNs = 0;
+  #isRelieving = false;
   #hasReported = false;
 
   constructor(options: LivenessCheckOptions) {
@@ -78,6 +89,7 @@ export class LivenessChecker {
     if (completion.type === 'ok') {
       // An overloaded node may miss every probe, and still serve its clients.
       this.#silent.delete(node);
+      if (isWrite) this.#overloadedUntilNs = 0;
       const current = stall ?? { sinceNs: 0, hasSucceeded: true, failures: new Map() };
       current.hasSucceeded = true;
       restart(current, completedNs);
@@ -93,16 +105,27 @@ export class LivenessChecker {
       this.#updateStuckNodes();
       this.#updateSilentNodes();
       this.#excuseOverload();
+      this.#updateRelief();
       this.#reportStall();
       await this.#options.clock.sleep(CHECK_INTERVAL_NS, signal);
     }
+    this.#isRelieving = false;
+  }
+
+  /** Delays the next operation of a client while the store may be overloaded. Clients take turns. */
+  async waitForTurn(signal: AbortSignal): Promise<void> {
+    if (!this.#isRelieving) return;
+    await this.#turns.run('turn', async () => {
+      if (this.#isRelieving) await this.#options.clock.sleep(RELIEF.intervalNs, signal);
+    });
   }
 
   /** Waits while a stall is under way, because a heal would hide its outcome. */
   async waitBeforeHeal(signal: AbortSignal): Promise<void> {
     const { observer, timeoutNs } = this.#options;
     const isOver = (): boolean => !this.#isStalledFor(SUSPECTED_STALL_SHARE * timeoutNs);
-    await observer.waitUntil(isOver, timeoutNs, signal);
+    // The failures that confirm a stall come later under a reduced load.
+    await observer.waitUntil(isOver, (1 + RELIEF_SHARE) * timeoutNs, signal);
   }
 
   /** Waits until all nodes respond and reads and writes succeed after the last heal, or until a stall is reported. */
@@ -121,19 +144,29 @@ export class LivenessChecker {
     );
   }
 
+  #updateRelief(): void {
+    const { clock, timeoutNs } = this.#options;
+    const countStalls = (share: number): number => this.#listStalls(share * timeoutNs).length;
+    const isDue =
+      clock.now() < this.#overloadedUntilNs || countStalls(RELIEF.fromShare) > 0;
+    this.#isRelieving = isDue && countStalls(RELIEF.toShare) === 0;
+  }
+
   #isStalledFor(lengthNs: number): boolean {
     if (this.#hasReported || this.#options.hasCrashed()) return false;
     return this.#listStalls(lengthNs).length > 0 || this.#findStuckNode(lengthNs) !== undefined;
   }
 
   #excuseOverload(): void {
-    const { observer, clock } = this.#options;
+    const { observer, clock, faults, timeoutNs } = this.#options;
     const writes = this.#stalls.get('write');
     if (writes === undefined) return;
     const index = Math.max(...observer.voters.map((one) => observer.status(one)?.commitIndex ?? 0));
     if (this.#committedBefore.sinceNs !== writes.sinceNs)
       this.#committedBefore = { sinceNs: writes.sinceNs, index };
     if (index - this.#committedBefore.index < OVERLOAD_ENTRIES_MIN) return;
+    if (writes.failures.size > 0 && faults.startedFaults.length === 0)
+      this.#overloadedUntilNs = clock.now() + RELIEF_SHARE * timeoutNs;
     for (const stall of this.#stalls.values()) restart(stall, clock.now());
   }
 

@@ -257,3 +257,35 @@ test('a node that misses every probe but serves its clients is not reported as s
   });
   expect(checks).toEqual([]);
 });
+
+test('a store that works through the requests of clients that gave up is not reported as stalled', async () => {
+  const { findings, history } = await run([], (store, clock) => {
+    let freeNs = 0;
+    const target = store.createFakeTarget();
+    const connect: typeof target.connect = (url, options) => {
+      const client = target.connect(url, options);
+      return {
+        ...client,
+        async invoke(invocation, deadlineNs) {
+          // The store serves 60 requests per second.
+          freeNs = Math.max(freeNs, clock.now()) + SECOND / 60;
+          const waitNs = freeNs - clock.now();
+          await clock.sleep(Math.min(waitNs, deadlineNs));
+          return waitNs < 0.9 * deadlineNs
+            ? client.invoke(invocation, deadlineNs)
+            : { type: 'info', error: 'timeout' };
+        },
+      };
+    };
+    const probe: typeof target.probe = async () => ({});
+    return {
+      target: { ...target, connect, probe, hasLeader: false },
+      load: { concurrency: 60, keyOps: 20, ratePerSecond: 100 },
+      limits: { operationNs: SECOND / 2 },
+      durationNs: 30 * SECOND,
+      progressTimeoutNs: 10 * SECOND,
+    };
+  });
+  expect(history.filter(({ type }) => type !== 'ok' && type !== 'invoke').length).toBeGreaterThan(99);
+  expect(findings).toEqual([]);
+});

@@ -76,6 +76,8 @@ export interface SharedStage {
   /** Receives each measured operation, before the observers of its workload. */
   readonly record: OperationObserver['record'];
   readonly onAcknowledgedWrite: () => void;
+  /** See `LivenessChecker.waitForTurn`. */
+  readonly waitForTurn: (signal: AbortSignal) => Promise<void> | undefined;
 }
 
 export interface WorkloadClientsOptions extends SharedStage {
@@ -182,7 +184,7 @@ export class WorkloadClients {
       ...ports,
       recorder: this.#trackInFlight(ports.recorder),
       generator: this.#createFaultAwareGenerator(),
-      pace: this.#pace,
+      pace: options.progressTimeoutNs === undefined ? this.#pace : this.#createRelievingPacer(),
       nodes: cluster.nodes,
       concurrency: load.concurrency,
       chooseNode: this.router.createWorkloadChooser(firstClient),
@@ -237,6 +239,19 @@ export class WorkloadClients {
 
   #isUnderFault(nowNs: number): boolean {
     return this.#phases.classifyOperationPhase(nowNs) !== 'steady';
+  }
+
+  /** The intended start stays, so that the delay counts as latency. */
+  #createRelievingPacer(): OperationPacer {
+    return {
+      postponeUntil: (ns) => this.#pace.postponeUntil(ns),
+      countDueBy: (ns) => this.#pace.countDueBy(ns),
+      waitForNextStart: async (signal) => {
+        const intendedNs = await this.#pace.waitForNextStart(signal);
+        await this.#context.waitForTurn(signal);
+        return intendedNs;
+      },
+    };
   }
 
   #createFaultAwareGenerator(): Generator {
