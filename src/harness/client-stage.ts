@@ -168,7 +168,7 @@ export class WorkloadStage {
         hitsLeader,
         isScheduled,
         mayOverlap,
-        maySkip: latestNs !== undefined,
+        maySkip: latestNs !== undefined || isOptional === true,
         isOptional,
       };
     });

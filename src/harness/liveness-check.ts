@@ -147,8 +147,7 @@ export class LivenessChecker {
   #updateRelief(): void {
     const { clock, timeoutNs } = this.#options;
     const countStalls = (share: number): number => this.#listStalls(share * timeoutNs).length;
-    const isDue =
-      clock.now() < this.#overloadedUntilNs || countStalls(RELIEF.fromShare) > 0;
+    const isDue = clock.now() < this.#overloadedUntilNs || countStalls(RELIEF.fromShare) > 0;
     this.#isRelieving = isDue && countStalls(RELIEF.toShare) === 0;
   }
 

@@ -280,12 +280,26 @@ test('a store that works through the requests of clients that gave up is not rep
     const probe: typeof target.probe = async () => ({});
     return {
       target: { ...target, connect, probe, hasLeader: false },
-      load: { concurrency: 60, keyOps: 20, ratePerSecond: 100 },
+      load: { concurrency: 60, keyOps: 20, values: undefined, ratePerSecond: 100 },
       limits: { operationNs: SECOND / 2 },
       durationNs: 30 * SECOND,
       progressTimeoutNs: 10 * SECOND,
     };
   });
-  expect(history.filter(({ type }) => type !== 'ok' && type !== 'invoke').length).toBeGreaterThan(99);
+  expect(history.filter(({ type }) => type !== 'ok' && type !== 'invoke').length).toBeGreaterThan(
+    99,
+  );
   expect(findings).toEqual([]);
+});
+
+test('an optional fault is skipped if a conflicting one has long delayed it', async () => {
+  const { faults, gateFailures } = await run(
+    inLanes(
+      planned('kill:one', 1, 6),
+      planned('cpu:one', 2, 1, { isOptional: true }),
+      planned('cpu:one', 6, 1, { isOptional: true }),
+    ),
+  );
+  expect(faults.map(({ outcome }) => outcome)).toEqual(['injected', 'skipped', 'injected']);
+  expect(gateFailures).toEqual([]);
 });

@@ -24,3 +24,13 @@ test('an abort ends a sleep in progress, and later sleeps return immediately', a
   await clock.sleep(3_600 * SECOND, abort.signal);
   expect(clock.now()).toBeLessThan(3_600 * SECOND);
 });
+
+test('an abort ends all sleeps on its signal, also after another one has ended', async () => {
+  const clock = systemClock();
+  const abort = new AbortController();
+  const sleeping = [1, 2].map(() => clock.sleep(3_600 * SECOND, abort.signal));
+  await clock.sleep(MILLISECOND, abort.signal);
+  abort.abort();
+  await Promise.all(sleeping);
+  expect(clock.now()).toBeLessThan(3_600 * SECOND);
+});

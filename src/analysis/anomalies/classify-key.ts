@@ -1,4 +1,5 @@
 import { type Model, MODELS, type Operation } from '../../../checker/index.ts';
+import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { defined } from '../../lib/assert.ts';
 import { findCollectionViolations } from './collections.ts';
 import { doAllReadsMissWrites, selectConclusiveFinalReads } from './convergence.ts';
@@ -51,9 +52,11 @@ export function hasClassificationRules({ name }: Model): boolean {
   return ANOMALY_RULES_BY_MODEL.has(name);
 }
 
-/** Whether the rules attribute the operations that follow a lost write to that loss. */
-export function classifiesEffectsOfLosses(model: string): boolean {
-  return model !== 'txn-kv';
+/** Whether all operations that follow a lost write get a kind that its excuse covers. */
+export function excusesEffectsOfLosses(model: string, allows: readonly AnomalyKind[]): boolean {
+  // After a lost removal or acquisition, the store delivers the element or the token again.
+  const redelivers = model === 'queue' || model === 'lease-lock';
+  return model !== 'txn-kv' && (!redelivers || allows.includes('duplicate'));
 }
 
 /** Maps `lagging-register` to the `cas-register` that it relaxes, whose rules classify it. */

@@ -359,3 +359,35 @@ test('a hunt draws power failures and disk errors only under settings that promi
   expect(volatile?.filter((name) => /^(power|disk):/.test(name))).toEqual([]);
   expect(volatile).toContain('crash-point:all');
 });
+
+test('a hunt omits a queue if a documented loss would appear as an unexcused duplicate', async () => {
+  using project = new ScratchProject();
+  const listWorkloads = async (allows: string[]) => {
+    const target = project.write(
+      `${allows.join('-')}.ts`,
+      `export const target = {
+        functions: ['read', 'write', 'enqueue', 'dequeue'], nodes: 3,
+        promises: () => ({
+          consistency: 'linearizable',
+          weaknesses: [{ allows: ${JSON.stringify(allows)}, faults: ['kill'], note: 'lazy' }],
+        }),
+        launch: () => ({ command: 'true' }), probe: async () => ({}), connect: () => ({}),
+      };`,
+    );
+    return distinct(await drawTrials({ target }), 'workload');
+  };
+  expect(await listWorkloads(['lost-write'])).not.toContain('queue');
+  expect(await listWorkloads(['lost-write', 'duplicate'])).toContain('queue');
+});
+
+test('storage faults and closed loops of writes stay apart from the other scenarios', async () => {
+  const [first, ...others] = await drawTrials({ target: 'raft', nodes: '3' });
+  expect(first?.options.set).toContain('workload.largeShare=0.02');
+  const storage = ['power-failures', 'disk-errors', 'crash-points'];
+  const writing = ['follower-behind-snapshot', 'lagging-follower', 'restart-all'];
+  for (const { rounds = [] } of others) {
+    const names = rounds.filter((name) => name !== undefined);
+    const groups = names.map((name) => [storage, writing].findIndex((one) => one.includes(name)));
+    expect(new Set(groups).size).toBeLessThan(2);
+  }
+});

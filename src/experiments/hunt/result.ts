@@ -124,11 +124,13 @@ export interface HuntResult extends OverallOutcome {
   /** The passed trials of each workload, and the faults of each kind that they injected. */
   readonly workloads: Readonly<Record<string, number>>;
   readonly faults: Readonly<Record<string, number>>;
-  /** Older results lack the next five fields. This one counts the faults above that showed their evidence. */
+  /** Older results lack the next six fields. This one counts the faults above that showed their evidence. */
   readonly effectiveFaults?: number;
   readonly scenarios?: readonly ScenarioCoverage[];
   readonly audits?: AuditCoverage;
   readonly untestedFaults?: readonly UntestedFault[];
+  /** The workloads that the hunt could use, but that no passed trial had. */
+  readonly untestedWorkloads?: readonly string[];
   /** The sites of the passed trials; null if none ran under the system call filter. */
   readonly storage?: (SiteCoverage & { readonly unobservedFiles: readonly string[] }) | null;
   readonly findings: readonly HuntFinding[];

@@ -10,7 +10,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import type { KnownViolationEntry } from '../../results/expectations.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
-import { classifiesEffectsOfLosses } from '../../analysis/anomalies/classify-key.ts';
+import { excusesEffectsOfLosses } from '../../analysis/anomalies/classify-key.ts';
 import { addCustomNemeses } from '../run/custom-nemesis.ts';
 import { documentedAnomalies } from '../run/documented-anomalies.ts';
 import { loadExpectFlagFile } from '../run/expectations.ts';
@@ -197,11 +197,13 @@ async function listWorkloadChoices(
       });
       if (config === undefined) continue;
       const { weaknesses } = documentedAnomalies(config.promise, config.workload);
-      // A documented loss would appear as a finding of the kind `other`.
+      // A documented loss would appear as a finding of another kind.
       const isUnclassified =
-        weaknesses.some(({ allows }) => allows.includes('lost-write')) &&
-        !classifiesEffectsOfLosses(config.workload.model) &&
-        !needsOf(config.workload).hasLevels;
+        !needsOf(config.workload).hasLevels &&
+        weaknesses.some(
+          ({ allows }) =>
+            allows.includes('lost-write') && !excusesEffectsOfLosses(config.workload.model, allows),
+        );
       if (isUnclassified && workload !== base.workload.name) continue;
       // Each trial learns the weaknesses of such a stack from its servers.
       const hasDocumentedAnomalies = weaknesses.length > 0 || readsSettingsAfterStart(config);

@@ -102,6 +102,7 @@ export class PassedTrials {
       | 'scenarios'
       | 'audits'
       | 'untestedFaults'
+      | 'untestedWorkloads'
       | 'storage'
     >
   > {
@@ -128,11 +129,14 @@ export class PassedTrials {
         (needsFiles(kind) ? storageObstacle : undefined) ??
         (this.#ineffectiveKinds.has(kind)
           ? 'injected, but without an observed effect'
-          : 'pass a longer --budget'),
+          : trialLog.some(({ faults }) => kind in faults)
+            ? 'injected only in trials that did not pass'
+            : 'pass a longer --budget'),
     }));
     const untestedFaults = [...notReached, ...listUndrawnFaults(space)].filter(
       ({ kind }) => this.#faults[kind] === undefined,
     );
+    const names = new Set(space.workloads.flat().map(({ config }) => config.workload.name));
     const audits = { ...this.#audits, omitted: [...this.#omissions.values()] };
     const storage =
       this.#sites.length === 0
@@ -145,6 +149,7 @@ export class PassedTrials {
       scenarios,
       audits,
       untestedFaults,
+      untestedWorkloads: [...names].filter((name) => this.#workloads[name] === undefined),
       storage,
     };
   }

@@ -65,13 +65,14 @@ export function describeInjectedFaults(trials: readonly Pick<LoggedTrial, 'fault
   return Array.from(kinds, (kind) => `${count(kind)} × ${kind}`).join(', ') || 'no faults';
 }
 
-/** Lists the faults of all trials, and then the workloads and faults of the passed ones. */
+/** Lists the workloads and faults of the passed trials, after the faults of all trials if those differ. */
 export function buildCoverageNotes({ trials, trialLog, workloads, faults }: HuntResult): Block {
   const listCounts = (counts: HuntResult['faults']): string =>
     Object.entries(counts)
       .map(([name, count]) => `${name} ${count}`)
       .join(', ') || 'none';
-  const notes: Note[] = [['all trials', describeInjectedFaults(trialLog)]];
+  const haveAllPassed = trials.passed > 0 && trials.failed + trials.inconclusive === 0;
+  const notes: Note[] = haveAllPassed ? [] : [['all trials', describeInjectedFaults(trialLog)]];
   if (trials.passed > 0)
     notes.push(['passed workloads', listCounts(workloads)], ['passed faults', listCounts(faults)]);
   return { type: 'notes', notes, labelWidth: 18 };
@@ -95,7 +96,7 @@ function explainMissedGoal({ trials, obstacle, wasInterrupted }: ScenarioCoverag
 
 /** Lists the scenarios that reached their goal, the audits, and everything that was not tested. */
 export function buildTestedNotes(result: HuntResult): Block {
-  const { scenarios, audits, untestedFaults, trials, storage } = result;
+  const { scenarios, audits, untestedFaults, untestedWorkloads = [], trials, storage } = result;
   if (scenarios === undefined || audits === undefined) return undefined;
   const reached = scenarios.filter((one) => one.reached > 0);
   const missed = Map.groupBy(
@@ -118,6 +119,8 @@ export function buildTestedNotes(result: HuntResult): Block {
     storage: storage
       ? [describeSiteCoverage(storage), ...describeUnobservedFiles(storage.unobservedFiles)]
       : [],
+    'not tested':
+      untestedWorkloads.length === 0 ? [] : [`workloads ${untestedWorkloads.join(', ')}`],
     'faults not tried': describeUntestedFaults(untestedFaults ?? []),
   };
   const notes = Object.entries(rows).flatMap(([label, [first, ...others]]): Note[] =>
@@ -137,7 +140,7 @@ export function buildFindingContent(finding: HuntFinding, href?: string): readon
     ['trial', { content: renderLink(found, href), text: `${found}: ${directory}/report.html` }],
     [
       'faults',
-      `${faults}${faults === trialFaults ? '' : ` of ${trialFaults} planned`}${faults === 0 ? '; an audit injects faults of its own' : ''}`,
+      `${faults}${faults === trialFaults ? '' : ` of ${trialFaults} planned`}${faults === 0 ? ', apart from those of any audit' : ''}`,
     ],
   ];
   if (reproduction !== null) notes.push(['rate', describeReproduction(reproduction)]);

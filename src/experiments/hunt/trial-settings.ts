@@ -29,7 +29,7 @@ function withoutUserSettings({ explicitSettings }: RunConfig, group: Settings = 
 /**
  * Returns the values of `--set` for a trial.
  *
- * @param trial - undefined for the first trial, which varies no setting
+ * @param trial - undefined for the first trial, which keeps the default read share and draws no optional setting
  */
 export function drawSettings(
   mix: WorkloadMix,
@@ -54,12 +54,12 @@ export function drawSettings(
     ? WRITING_READ_SHARE
     : random.pick(mayReadMostly ? READ_SHARES : READ_SHARES.slice(0, -1));
   const [largeShare] = mix.flatMap((one) => chooseLargeShare(one.config) ?? []);
-  const ofWorkloads = trial && {
-    'workload.readShare': String(readShare),
+  const ofWorkloads = {
+    ...(trial && { 'workload.readShare': String(readShare) }),
     ...(largeShare !== undefined && { 'workload.largeShare': String(largeShare) }),
   };
   const settings = new Map([
-    ...[common, ...groups, ofWorkloads ?? {}].flatMap((group) => Object.entries(group)),
+    ...[common, ...groups, ofWorkloads].flatMap((group) => Object.entries(group)),
     ...(given.set ?? []).map(splitSetting),
   ]);
   const all = Array.from(settings, ([name, value]) => `${name}=${value}`);

@@ -55,7 +55,7 @@ const LONG_TIMEOUT_PROBABILITY = { withLeader: 0.35, withoutLeader: 0.75 };
  * With few operations per key, more writes are the last of their key. The check also stays quick
  * when dense faults leave many operations indeterminate.
  */
-const KEY_OPERATIONS = { few: '20', many: '200' };
+const KEY_OPERATIONS = { few: '20', watched: '80', many: '200' };
 /** A restart of a heavy target takes longer than its failover. */
 const HEAVY_TARGET_UNIT_NS = 3 * SECOND;
 /**
@@ -118,10 +118,10 @@ export function findScenarioObstacle(
   scenario: HuntScenario,
   options: CommonOptions,
 ): string | undefined {
-  if (options.faultDuration !== undefined) return 'omit --fault-duration';
   const cluster = defined(options.space.clusters[0], 'no cluster');
   const missing = scenario.findMissingMeans(describeMeans(cluster, options));
-  return missing && `needs ${missing}`;
+  if (missing !== undefined) return `needs ${missing}`;
+  return options.faultDuration && 'omit --fault-duration';
 }
 
 /** Draws the trials of a hunt, and adapts to the results of earlier ones. */
@@ -203,10 +203,10 @@ export class TrialSource {
       options.audit ??
       this.#audits.admit({ seed, lengthNs, auditNs: hasTime ? auditNs : Infinity, isUrgent });
     const load = isFirst || (isQuiet && drawnRounds.load === 'any') ? 'closed' : drawnRounds.load;
-    const { few, many } = KEY_OPERATIONS;
+    const { few, watched, many } = KEY_OPERATIONS;
     // A watch needs a key that its client has seen before.
     const hasWatches = mix.some(({ config }) => config.workload.functions.includes('watch'));
-    const keyOps = hasWatches ? many : load === 'open' ? few : random.pick([few, many]);
+    const keyOps = hasWatches ? watched : load === 'open' ? few : random.pick([few, many]);
     const drawn: ReplayOptions = {
       ...(space.base.clusterKind.startsNodes && { nodes: String(cluster.nodes) }),
       ...client,

@@ -6,6 +6,8 @@ const WAITING_KEYS_MAX = 1_000;
 const OUTAGE_KEYS_MIN = 6;
 /** A single failure may be a conflict, so a key is blocked only after this many in a row. */
 const FAILURES_MIN = 3;
+/** On a busy machine, single requests are often slow, so one key must wait this much longer than an outage. */
+const SINGLE_KEY_WAITS = 3;
 /** A fault blocks part of the store if at least this share of the operations has not succeeded. */
 const BLOCKED_SHARE_MIN = 0.1;
 
@@ -53,7 +55,8 @@ export class BlockedKeys {
     }
     const faultNs = completedNs - this.#startedNs;
     // A wait that began long after the fault has another cause, such as a busy machine.
-    const hasWaited = completedNs - waiting.sinceNs >= Math.max(this.#waitNsMin, faultNs / 2);
+    const waitNsMin = Math.max(SINGLE_KEY_WAITS * this.#waitNsMin, faultNs / 2);
+    const hasWaited = completedNs - waiting.sinceNs >= waitNsMin;
     const isLate = faultNs >= this.#waitNsMin;
     const isFirst = this.#succeeded++ === 0;
     this.#wasOutage ||= isLate && isFirst && this.#waiting.size >= OUTAGE_KEYS_MIN;

@@ -30,6 +30,8 @@ import { chooseVictims, waitLimitNs } from './victims.ts';
 const CLUSTER_SETTLE_TIMEOUT_NS = 10 * SECOND;
 /** The time between a heal and the start of the next fault when the plan is behind schedule. */
 const FAULT_GAP_NS = SECOND;
+/** Optional faults that have queued up behind a slow one would prolong the run. */
+const OPTIONAL_FAULT_DELAY_NS_MAX = 4 * SECOND;
 /** How long before its time a scheduled fault is prepared. */
 const FAULT_PREPARATION_LEAD_NS = 100 * MILLISECOND;
 
@@ -322,7 +324,10 @@ export class NemesisRunner {
         return this.#recordSkippedFault(step);
       // The faults after an extended one keep their distance to it.
       const delayNs = Math.max(round.delayNs, this.#laneDelaysNs.get(planned.lane) ?? 0);
-      await clock.sleep(Math.max(0, beganNs + planned.atNs + delayNs - clock.now()), signal);
+      const leadNs = beganNs + planned.atNs + delayNs - clock.now();
+      if (planned.isOptional === true && -leadNs > OPTIONAL_FAULT_DELAY_NS_MAX)
+        return this.#recordSkippedFault(step);
+      await clock.sleep(Math.max(0, leadNs), signal);
       const waitNs = Math.min(waitLimitNs(step), this.#options.latestNs - clock.now());
       const hasGoal =
         planned.untilFailover === true ||

@@ -9,7 +9,12 @@ import { expand, makeLargeValue, shorten } from './codec.ts';
 export type ProbeResult =
   | { readonly type: 'intact' }
   /** Every operation succeeded, but one had a wrong result. */
-  | { readonly type: 'altered'; readonly why: string }
+  | {
+      readonly type: 'altered';
+      readonly why: string;
+      /** Whether that result holds the start of the value, so that the store evidently keeps strings. */
+      readonly keepsStrings: boolean;
+    }
   | { readonly type: 'refused'; readonly why: string };
 
 export interface ProbeRequest {
@@ -21,6 +26,8 @@ export interface ProbeRequest {
   readonly hasStrings: boolean;
   readonly deadlineNs: number;
 }
+
+const KEPT_BYTES_MIN = 1024;
 
 type Step = readonly [f: string, value: Json, result?: Json];
 
@@ -40,8 +47,11 @@ export async function probeLargeValue(
         return { type: 'refused', why: `${f} ended with "${formatError(completion.error)}"` };
       const found = completion.applied === false ? 'a mismatch' : shorten(completion.value, large);
       const isWrong = expected !== undefined && !isDeepStrictEqual(found, expected);
-      if (result.type === 'intact' && (isWrong || completion.applied === false))
-        result = { type: 'altered', why: `${f} returned ${formatError(JSON.stringify(found))}` };
+      if (result.type !== 'intact' || !(isWrong || completion.applied === false)) continue;
+      const start = large.text.slice(0, KEPT_BYTES_MIN);
+      const keepsStrings = JSON.stringify(completion.value ?? null).includes(start);
+      const why = `${f} returned ${formatError(JSON.stringify(found))}`;
+      result = { type: 'altered', why, keepsStrings };
     }
   } catch (error) {
     return { type: 'refused', why: `the client failed with "${formatError(error)}"` };

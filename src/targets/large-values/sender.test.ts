@@ -139,8 +139,11 @@ test('large values stop if the store begins to refuse them, but survive an outag
   expect(outage.notes).toEqual([]);
 });
 
-test('truncation is a violation only where the client has promised to keep strings', async () => {
-  const integers = await run('rw-register', { alter: truncate });
+test('a wrong result is a violation unless it shows a client that handles only integers', async () => {
+  expect((await run('rw-register', { alter: truncate })).verdict.valid).toBe(false);
+  const integers = await run('rw-register', {
+    alter: (value) => (typeof value === 'string' ? 0 : value),
+  });
   expect([integers.verdict.valid, integers.sent]).toEqual([true, 0]);
   expect(integers.notes).toEqual([expect.stringContaining('declare valueBytesMax')]);
   const declared = await run('rw-register', { alter: truncate, valueBytesMax: 1e6 });

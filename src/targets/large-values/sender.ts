@@ -27,6 +27,8 @@ const VALUES_MAX = 400;
 const VALUES_PER_SECOND_MAX = 5;
 /** A fault can look like a refusal, so only this many failures in a row count as one. */
 const FAILURES_MAX = 4;
+/** Dense faults fail many probes, so these are more, and further apart. */
+const PROBES = { failuresMax: 8, intervalNs: SECOND / 2 };
 /** The keys of probes follow those of the workload and the marker keys. */
 const FIRST_PROBE_KEY = 2_000_000_000;
 
@@ -78,7 +80,7 @@ export class LargeValueSender {
   #failures = 0;
   #probes = 0;
   #acknowledged = 0;
-  /** The earliest time for the next large value. Up to a second of unused time carries over. */
+  /** The earliest time for the next large value or probe. Up to a second of unused time carries over. */
   #nextNs = -Infinity;
 
   constructor(run: LargeValueRun, ports: LargeValuePorts) {
@@ -108,7 +110,10 @@ export class LargeValueSender {
         return {
           invoke: async (invocation, deadlineNs) => {
             const completion = await this.#invoke(client, invocation, deadlineNs);
-            const isDue = this.#state === 'unverified' && completion.type === 'ok';
+            const isDue =
+              this.#state === 'unverified' &&
+              completion.type === 'ok' &&
+              this.#ports.now() >= this.#nextNs;
             if (isDue && findWrittenValue(invocation) !== undefined)
               void this.#probe(connectProbe, deadlineNs);
             return completion;
@@ -193,10 +198,15 @@ export class LargeValueSender {
     // A client that was written for integers owes nothing to strings. Any other must not alter them.
     const owesStrings =
       this.#hasStrings || hasCustomClients !== true || valueBytesMax !== undefined;
-    if (result.type === 'intact' || (result.type === 'altered' && owesStrings)) {
+    if (
+      result.type === 'intact' ||
+      (result.type === 'altered' && (owesStrings || result.keepsStrings))
+    ) {
       [this.#state, this.#failures] = ['sending', 0];
-    } else if (++this.#failures < FAILURES_MAX) this.#state = 'unverified';
-    else {
+    } else if (++this.#failures < PROBES.failuresMax) {
+      this.#state = 'unverified';
+      this.#nextNs = this.#ports.now() + PROBES.intervalNs;
+    } else {
       const advice = 'declare valueBytesMax if the store supports strings';
       const why = `in a test with ${this.#bytesMax} bytes, ${result.why}`;
       this.#stop(result.type === 'altered' ? `${why}; ${advice}` : why);

@@ -36,8 +36,12 @@ export const storm: HuntScenario = {
     const choices = [...cuts, ...others].filter(([fault]) => fault !== undefined);
     while (schedule.hasTime(Math.max(LENGTH_NS_MIN, LENGTH_FAILOVERS * context.failoverNs))) {
       const [fault, drawDurationNs] = random.pick(choices);
-      if (context.mayOverlap) schedule.addAlongside(fault, drawDurationNs());
-      else schedule.add(fault, drawDurationNs());
+      const durationNs = drawDurationNs();
+      // No client may notice an instant restart.
+      const isOptional = durationNs === INSTANT_RESTART_NS && schedule.faults.length > 0;
+      if (context.mayOverlap)
+        schedule.addAlongside(fault, durationNs, isOptional ? { isOptional } : {});
+      else schedule.add(fault, durationNs);
       schedule.atNs += schedule.drawFailovers(0.7, 3);
     }
     schedule.delayAllLinks(schedule.vary(0.1, 0.05, 0.2));
