@@ -208,21 +208,24 @@ test('a decreased term of a former leader ends a run that stops on a violation',
   expect(endedEarly?.type).toBe('violation');
 });
 
-test('a fault that waits for a candidacy hits the candidate, the given time after it appears', async () => {
-  const fault = planned('partition:one', 1, 1, { on: 'candidacy', afterNs: SECOND / 2 });
-  const { faults } = await run(inLanes(fault), (store, clock) => {
-    const target = store.createFakeTarget();
-    const probe: typeof target.probe = async (url, timeoutNs) => {
-      const status = await target.probe(url, timeoutNs);
-      const isCandidate =
-        url.endsWith('n4') && clock.now() >= 3 * SECOND && clock.now() < 3.2 * SECOND;
-      return status && isCandidate ? { ...status, role: 'candidate' } : status;
-    };
-    return { target: { ...target, probe } };
-  });
-  expect([faults[0]?.victims, seconds(faults[0]?.startedNs)]).toEqual([['n4'], 3.5]);
-  expect(faults[0]?.hitCandidate).toBe(true);
-});
+test.each([{ role: 'candidate' as const }, { term: 9, leader: undefined }])(
+  'a fault that waits for a candidacy hits a node that reports %o, the given time later',
+  async (change) => {
+    const fault = planned('partition:one', 1, 1, { on: 'candidacy', afterNs: SECOND / 2 });
+    const { faults } = await run(inLanes(fault), (store, clock) => {
+      const target = store.createFakeTarget();
+      const probe: typeof target.probe = async (url, timeoutNs) => {
+        const status = await target.probe(url, timeoutNs);
+        const isCandidate =
+          url.endsWith('n4') && clock.now() >= 3 * SECOND && clock.now() < 3.2 * SECOND;
+        return status && isCandidate ? { ...status, ...change } : status;
+      };
+      return { target: { ...target, probe } };
+    });
+    expect([faults[0]?.victims, seconds(faults[0]?.startedNs)]).toEqual([['n4'], 3.5]);
+    expect(faults[0]?.hitCandidate).toBe(true);
+  },
+);
 
 test('a round starts after the earlier rounds, keeps its distances, and is skipped if too late', async () => {
   const { faults, gateFailures } = await run(

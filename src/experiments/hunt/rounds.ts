@@ -12,7 +12,7 @@ import type { Trial } from './trial.ts';
 
 /** Each length is a number of `ScheduleLimits.unitNs`, with a lower limit for fast stores. */
 const DENSE_LENGTH = { units: 8, leastNs: 6 * SECOND };
-const SCENARIO_LENGTH = { units: 25, leastNs: 10 * SECOND };
+const SCENARIO_LENGTH = { units: 20, leastNs: 10 * SECOND };
 /** No further round is added to a trial with less than this share of a dense round left. */
 const LAST_ROUND_SHARE_MIN = 0.4;
 /** The first fault of a round follows the previous round by this time and its own lead. */
@@ -23,7 +23,7 @@ const OVERRUN_MAX = 1.5;
  * The share of the time for dense rounds. Most scenarios aim at a leader, and each must have had its
  * turn before a short hunt ends.
  */
-const DENSE_SHARE = { firstCycle: 0.25, later: 0.4, withoutLeader: 0.65 };
+const DENSE_SHARE = { firstCycle: 0.22, later: 0.4, withoutLeader: 0.65 };
 
 /** The faults of one scenario or of one dense round, timed as if they began a trial. */
 interface Round extends Pick<Trial, 'faults' | 'isExact'> {
@@ -91,6 +91,12 @@ export class RoundPlanner {
     return true;
   }
 
+  /** Whether the next trial probably gives a scenario that needs many writes its first turn. */
+  isWritingNext(means: ScenarioMeans): boolean {
+    const next = this.#agenda.find((one) => one.findMissingMeans(means) === undefined);
+    return this.#cycle === 0 && means.hasLeader && next?.load === 'writes';
+  }
+
   /** Gives a scenario its turn again, because its trial ended before its round. */
   postpone(name: string): void {
     const scenario = this.#scenarios.find((one) => one.name === name);
@@ -109,30 +115,30 @@ export class RoundPlanner {
       );
     const isDenseTrial = !isCalibration && this.#measureDenseDeficitNs(context) >= denseNs;
     const rounds: Round[] = [];
-    for (let leftNs = context.limits.endNs; ;) {
+    for (let usedNs = 0; ;) {
       const [first] = rounds;
+      // While other scenarios wait, a costly trial takes all of its own kind, and no dense round.
+      const isHurried = this.#cycle === 0 && context.hasLeader && isCostly(first);
+      const leftNs = (isHurried ? request.leftNs : context.limits.endNs) - usedNs;
+      if (first !== undefined && (isCalibration || leftNs < LAST_ROUND_SHARE_MIN * denseNs)) break;
       const own = { ...request, context: limitRound(context, leftNs, first === undefined) };
       const candidates = usable.filter(
         (one) => first === undefined || measureAuditExcessNs(one, request) + denseNs <= leftNs,
       );
-      // A heavy load or the filter slows a dense round down, and the other scenarios are waiting.
-      const isHurried = this.#cycle === 0 && context.hasLeader && isCostly(first);
       const prefersDense =
-        first === undefined
-          ? isDenseTrial
-          : !isHurried && this.#measureDenseDeficitNs(context) >= denseNs / 2;
+        first === undefined ? isDenseTrial : this.#measureDenseDeficitNs(context) >= denseNs / 2;
+      const drawDense = (): Round | undefined =>
+        isHurried ? undefined : this.#drawDenseRound(own, rounds, random);
       const round =
-        (prefersDense ? this.#drawDenseRound(own, rounds, random) : undefined) ??
+        (prefersDense ? drawDense() : undefined) ??
         this.#drawScenarioRound(own, candidates, rounds, random) ??
-        (isHurried && this.#agenda.length > 0
-          ? undefined
-          : this.#drawDenseRound(own, rounds, random));
+        drawDense();
       if (round === undefined) break;
       rounds.push(round);
-      if (!isHurried) this.#plannedNs.all += round.lengthNs;
+      if (this.#cycle > 0 || !context.hasLeader || !isCostly(round))
+        this.#plannedNs.all += round.lengthNs;
       if (round.scenario === undefined) this.#plannedNs.dense += round.lengthNs;
-      leftNs -= round.lengthNs + ROUND_GAP_NS + measureAuditExcessNs(round.scenario, request);
-      if (isCalibration || leftNs < LAST_ROUND_SHARE_MIN * denseNs) break;
+      usedNs += round.lengthNs + ROUND_GAP_NS + measureAuditExcessNs(round.scenario, request);
     }
     return chainRounds(rounds, request);
   }

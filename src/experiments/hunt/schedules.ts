@@ -68,7 +68,7 @@ const SLOW_FAULT_LIMITS: ReadonlyMap<FaultEffect, number> = new Map([
 const DURATION_UNITS = { min: 0.5, max: 4 };
 const GAP_UNITS = { min: 0.3, max: 2.5 };
 /** A schedule scales all its times by one of these factors. Rapid faults interrupt each recovery. */
-const TEMPOS = [1, 0.5, 0.5];
+const TEMPOS = [1, 0.5, 0.3];
 const LEADER_SHAPE_PROBABILITY = 0.4;
 const FOLLOW_UP_PROBABILITY = 0.4;
 const ON_WRITE_PROBABILITY = 0.3;
@@ -101,7 +101,7 @@ export function drawSchedule(
   const swarm = { ...limits, faults: drawKinds(limits.faults, round, random) };
   const lanes = Math.max(
     random.integer(1, limits.faultsAtOnce),
-    random.integer(1, limits.faultsAtOnce),
+    random.integer(Math.min(2, limits.faultsAtOnce), limits.faultsAtOnce),
   );
   // More lanes have longer gaps, so that the cluster sometimes makes progress.
   const drawGap = (): number =>

@@ -18,6 +18,8 @@ export class StoreProfile {
   failoverNs: number | undefined;
   /** The peak throughput of a closed loop. */
   okPerSecond: number | undefined;
+  /** The shortest time from the start of the nodes until they served. */
+  startupNs: number | undefined;
   readonly #declaredFailoverNs: number | undefined;
   #latencyNs: number | undefined;
   #neverFailsOver = false;
@@ -38,6 +40,8 @@ export class StoreProfile {
     { rate }: ReplayOptions,
   ): void {
     this.failoverNs ??= measureFailoverNs(faults);
+    if (statistics !== undefined)
+      this.startupNs = Math.min(this.startupNs ?? Infinity, statistics.startNs);
     const peak = rate === undefined ? measurePeakThroughput(workloads) : 0;
     if (peak > (this.okPerSecond ?? 0)) this.okPerSecond = peak;
     const medians = (statistics?.rows ?? []).flatMap(({ outcome, latency }) =>

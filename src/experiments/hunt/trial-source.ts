@@ -178,11 +178,10 @@ export class TrialSource {
     const random = makeRandom(seed).fork('trial');
     const isFirst = number === 1;
     const defaultCluster = this.#dropFutileFaults(defined(space.clusters[0], 'no cluster'));
-    const isNewCycle = this.#rounds.renewAgenda(
-      describeMeans(defaultCluster, this.#options),
-      random,
-    );
-    const mix = this.#workloads.draw(isFirst, random);
+    const means = describeMeans(defaultCluster, this.#options);
+    const isNewCycle = this.#rounds.renewAgenda(means, random);
+    const purpose = this.#rounds.isWritingNext(means) ? 'writes' : 'any';
+    const mix = this.#workloads.draw(isFirst ? 'calibration' : purpose, random);
     const sized = isFirst || this.#rounds.cycle === 0 ? defaultCluster : this.#drawCluster(random);
     const cluster = number % 2 === 1 ? dropExcusingFaults(sized, mix) : sized;
     const { progressTimeout, ...client } = this.#drawClientOptions(mix, isFirst, random);
@@ -198,7 +197,9 @@ export class TrialSource {
     );
     const { faults, isExact, rounds, needsAudit: isUrgent } = drawnRounds;
     const lengthNs = faults.length === 0 ? TRIAL_WITHOUT_FAULTS_NS : drawnRounds.lengthNs + quietNs;
-    const hasTime = isUrgent || lengthNs + auditNs <= leftNs;
+    // The scenarios of the first cycle go before a further audit.
+    const isDeferred = this.#rounds.cycle === 0 && request.context.hasLeader;
+    const hasTime = isUrgent || (!isDeferred && lengthNs + auditNs <= leftNs);
     const audit =
       options.audit ??
       this.#audits.admit({ seed, lengthNs, auditNs: hasTime ? auditNs : Infinity, isUrgent });
@@ -288,7 +289,7 @@ export class TrialSource {
     const { faultsAtOnce = DEFAULT_FAULTS_AT_ONCE, faultDuration, space } = this.#options;
     const means = describeMeans(cluster, this.#options);
     const unitNs = this.#unitNs;
-    const { expectedFailoverNs = unitNs, okPerSecond } = this.#profile;
+    const { expectedFailoverNs = unitNs, okPerSecond, startupNs = 0 } = this.#profile;
     const { units, leastNs, mostNs } = TRIAL_LENGTH;
     const normalNs = Math.min(mostNs, Math.max(leastNs, units * unitNs));
     const lengthNs =
@@ -306,7 +307,7 @@ export class TrialSource {
         : Math.max(SCENARIO_FAILOVER_NS_MIN, expectedFailoverNs);
     const writesPerSecond = okPerSecond && (1 - WRITING_READ_SHARE) * okPerSecond;
     return {
-      context: { ...means, limits, failoverNs, writesPerSecond },
+      context: { ...means, limits, failoverNs, startupNs, writesPerSecond },
       leftNs,
       isCalibration: this.#drawn === 1,
       mayUseFilter: this.#drawn % 3 === 2,

@@ -26,9 +26,15 @@ export class WorkloadRotation {
     this.#sizeMax = Math.min(WORKLOADS_PER_TRIAL_MAX, Math.floor(clients / 2));
   }
 
-  /** @param isFirst - the first trial begins with the default workload */
-  draw(isFirst: boolean, random: SeededRandomGenerator): WorkloadMix {
-    const all = this.#space.workloads.flat();
+  /**
+   * @param purpose - a `calibration` begins with the default workload. For `writes`, two workloads with
+   *   plain writes fill a log soonest
+   */
+  draw(purpose: 'calibration' | 'writes' | 'any', random: SeededRandomGenerator): WorkloadMix {
+    const choices = this.#space.workloads.flat();
+    const isFirst = purpose === 'calibration';
+    const isPlain = purpose === 'writes' && this.#space.isWorkloadOpen && choices.some(hasMarkers);
+    const all = isPlain ? choices.filter(hasMarkers) : choices;
     const [defaultChoice] = all;
     const shuffled = random.shuffle(all);
     const modeTurns = ({ config }: WorkloadChoice): number =>
@@ -43,7 +49,11 @@ export class WorkloadRotation {
     const isFixed = !this.#space.isWorkloadOpen;
     // Without a leader, the first trial hits every node, and lasts too long for a single workload.
     const isAlone = !mix[0].canShare || (isFirst && mix[0].config.target.hasLeader === true);
-    const sizeMax = isFixed ? Infinity : isAlone ? 1 : this.#sizeMax;
+    const sizeMax = isFixed
+      ? Infinity
+      : isAlone
+        ? 1
+        : Math.min(this.#sizeMax, isPlain ? 2 : Infinity);
     while (mix.length < sizeMax) {
       const possible = shuffled.filter(
         (one) => one.canShare && one.config.readMode === readMode && !mix.includes(one),

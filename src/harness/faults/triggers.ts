@@ -52,8 +52,16 @@ export class FaultTriggers {
   }
 }
 
+/** Many stores report a candidate as a follower. Its term then exceeds all others, and it has no leader. */
 function findCandidate(observer: ClusterStatusPoller): NodeId | undefined {
-  return observer.voters.find((node) => observer.status(node)?.role === 'candidate');
+  const isAhead = (node: NodeId): boolean => {
+    const { role, leader, term = 0 } = observer.status(node) ?? {};
+    const others = observer.voters.filter((other) => other !== node);
+    const terms = others.flatMap((other) => observer.status(other)?.term ?? []);
+    return role === 'follower' && !leader && terms.length > 0 && term > Math.max(...terms);
+  };
+  const reported = observer.voters.find((node) => observer.status(node)?.role === 'candidate');
+  return reported ?? observer.voters.find(isAhead);
 }
 
 /** Returns a condition that holds once the probes show the event, from now on. */

@@ -16,6 +16,8 @@ const CHECK_PAUSE_NS_MIN = 2 * SECOND;
 /** A live check's budget is a constant plus this multiple of the history's read time. */
 const BUDGET_TO_READ_TIME_RATIO = 3;
 const LIVE_CHECK_BUDGET_NS = SECOND;
+/** A new thread costs more than a short check. After a longer one, the thread ends to free its memory. */
+const REUSED_THREAD_CHECK_NS_MAX = SECOND / 2;
 
 export interface IsolationJudgeOptions {
   /** Whether to also check for violations while the history grows. */
@@ -115,17 +117,28 @@ export class LiveIsolationJudge implements LiveHistoryChecker {
     const { signal } = this.#ended;
     const limits = { freeReadNs: Infinity, memoryBytesMax };
     let budgetNs = LIVE_CHECK_BUDGET_NS;
+    await using idle = new AsyncDisposableStack();
+    let whole: IsolationThread | undefined;
+    idle.defer(() => whole?.[Symbol.asyncDispose]());
     for (let restNs = CHECK_PAUSE_NS_MIN; this.violation === undefined;) {
       await setTimeout(restNs / MILLISECOND, undefined, { signal });
       if (!existsSync(this.#task.path)) continue;
       const time = now();
       const thread = this.#epochThread;
       const verdict = await (thread === undefined
-        ? judgeRunIsolation(this.#task, { ...limits, budgetNs, signal })
+        ? (whole ??= new IsolationThread(this.#task, memoryBytesMax)).judge({
+            ...limits,
+            budgetNs,
+            signal,
+          })
         : thread.judge({ ...limits, budgetNs }, isWatching ? 'all-epochs' : 'old-epochs'));
       if (thread?.isAlive === false) throw new Error('an epoch exceeded the limits of --budget');
       budgetNs = LIVE_CHECK_BUDGET_NS + BUDGET_TO_READ_TIME_RATIO * verdict.readNs;
       const checkNs = verdict.readNs + verdict.elapsedNs;
+      if (checkNs > REUSED_THREAD_CHECK_NS_MAX || verdict.valid !== true || thread !== undefined) {
+        await whole?.[Symbol.asyncDispose]();
+        whole = undefined;
+      }
       // A longer pause would only postpone the check of the epochs.
       const pauseNs = this.#epochThread === undefined ? PAUSE_TO_CHECK_TIME_RATIO * checkNs : 0;
       restNs = Math.max(CHECK_PAUSE_NS_MIN, pauseNs);

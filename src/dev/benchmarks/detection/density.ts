@@ -1,12 +1,15 @@
 // Counts the goals and the faults of a two-minute hunt, beside those of another version.
 // npm run bench:density -- [go-raft|etcd…] [--seed N] [--baseline FILE]
+import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { randomSeed } from '../../../experiments/run/options.ts';
-import { createTempDirectory, GONG_PROGRAM } from '../../acceptance/gong.ts';
+import { createTempDirectory, GONG_PROGRAM, ROOT } from '../../acceptance/gong.ts';
 import { buildGoRaftStore, GO_RAFT_TARGET } from '../../acceptance/own-stores.ts';
 import { runHunt } from './run-hunt.ts';
 
 const TARGETS: Readonly<Record<string, string>> = { 'go-raft': GO_RAFT_TARGET, etcd: 'etcd' };
+/** A finding must outlast the benchmark. */
+const RESULTS_DIR = path.join(ROOT, 'results');
 const GOALS_MIN = 10;
 /** The least multiple of the faults of commit 6fe360b2. */
 const FAULT_RATIO_MIN = 2.5;
@@ -27,8 +30,9 @@ const id = `density-${process.pid}`;
 await using scratch = await createTempDirectory();
 
 async function measure(program: string, name: string, env: NodeJS.ProcessEnv) {
-  const flags = ['--target', TARGETS[name] ?? name, '--budget', '2m', '--seed', values.seed];
-  const result = await runHunt(program, [...flags, '--results-dir', scratch.path], { id, env });
+  const flags = ['--target', TARGETS[name] ?? name, '--budget', '2m', '--no-shrink'];
+  flags.push('--seed', values.seed);
+  const result = await runHunt(program, [...flags, '--results-dir', RESULTS_DIR], { id, env });
   const goals = result.scenarios?.filter(({ reached }) => reached > 0).length ?? 0;
   // An older version counts the faults without evidence too, which favours the baseline.
   const faults =
@@ -39,6 +43,8 @@ async function measure(program: string, name: string, env: NodeJS.ProcessEnv) {
     `${name}, ${version}, seed ${values.seed}: exit ${result.exit} after ${seconds} s, ` +
       `${JSON.stringify(result.trials)}, ${goals} goals, ${faults} faults\n`,
   );
+  for (const { name: finding, directory } of result.findings)
+    process.stdout.write(`  ${finding}: ${directory}\n`);
   return { exit: result.exit, goals, faults };
 }
 

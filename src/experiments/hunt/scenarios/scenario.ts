@@ -45,6 +45,8 @@ export interface ScenarioContext extends ScenarioMeans {
   readonly limits: ScheduleLimits;
   /** The measured failover time, or else an estimate. */
   readonly failoverNs: number;
+  /** The time from the start of the nodes until they served; 0 before the first trial has ended. */
+  readonly startupNs: number;
   /** The writes per second that the store has shown; undefined before the first trial has ended. */
   readonly writesPerSecond: number | undefined;
   /** False for the first turn of a scenario, which has its classic form. */

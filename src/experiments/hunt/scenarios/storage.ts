@@ -42,7 +42,7 @@ function addFaults(
   isKind: FaultPredicate,
   { shapes, count }: { readonly shapes: readonly string[]; readonly count: number },
 ): ScenarioSchedule['faults'] {
-  const { faults, failoverNs, isVariation } = schedule.context;
+  const { faults, failoverNs, startupNs, isVariation } = schedule.context;
   const own = faults.filter(isKind);
   const preferred = shapes.flatMap((name) => own.filter(({ shape }) => shape === name));
   const choices: readonly DrawableFault[] = preferred.length > 0 ? preferred : own;
@@ -53,7 +53,7 @@ function addFaults(
     if (!isAtSite(fault)) schedule.atNs += WRITING_NS * schedule.vary(1, 0, 2);
     schedule.add({ kind, shape }, FAULT_NS, { on: 'write', waitNs: STARTUP_NS_MAX });
     if (fault.isBeforeLoad === true) break;
-    if (isAtSite(fault)) schedule.expectExtension(SITE_WAIT_NS);
+    schedule.expectExtension(startupNs + (isAtSite(fault) ? SITE_WAIT_NS : 0));
     if (shape === 'short-write') {
       schedule.atNs += Math.max(APPENDING_NS_MIN, failoverNs);
       schedule.add(schedule.find([isKill], 'all'), FAULT_NS, {
