@@ -382,7 +382,7 @@ test('a hunt omits a queue if a documented loss would appear as an unexcused dup
 
 test('storage faults and closed loops of writes stay apart from the other scenarios', async () => {
   const [first, ...others] = await drawTrials({ target: 'raft', nodes: '3' });
-  expect(first?.options.set).toContain('workload.largeShare=0.02');
+  expect(first?.options.set).toContain('workload.largeShare=0.005');
   const storage = ['power-failures', 'disk-errors', 'crash-points'];
   const writing = ['follower-behind-snapshot', 'lagging-follower', 'restart-all'];
   for (const { rounds = [] } of others) {

@@ -65,7 +65,7 @@ const HEAVY_TARGET_UNIT_NS = 3 * SECOND;
 const OPEN_LOOP = { probability: 0.8, rates: [100, 100, 300], clients: 150, costlyClients: 24 };
 const OPEN_LOOP_RATE_PER_WORKLOAD_MIN = 50;
 /** An open loop near the measured throughput would overload a store that recovers from a fault. */
-const OPEN_LOOP_THROUGHPUT_SHARE = 0.4;
+const OPEN_LOOP_THROUGHPUT_SHARE = 0.3;
 const CLOSED_LOOP_CLIENTS = { perNode: [2, 6], perWritingNode: 6, perWorkloadMin: 4 };
 const SESSIONS_PROBABILITY = 0.5;
 

@@ -18,7 +18,8 @@ import {
 } from './codec.ts';
 import { probeLargeValue, type ProbeResult } from './probe.ts';
 
-const HUNT_SHARE = 0.02;
+/** Every later read of a key carries its large value, so a higher share would overload many stores. */
+const HUNT_SHARE = 0.005;
 /** A value keeps this distance from a declared limit, for its quotes and for later appends. */
 const LIMIT_MARGIN_BYTES = 1024;
 /** With at most 80 KiB each, a workload writes less than 32 MiB. */
