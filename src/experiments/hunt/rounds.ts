@@ -23,7 +23,7 @@ const OVERRUN_MAX = 1.5;
  * The share of the time for dense rounds. Most scenarios aim at a leader, and each must have had its
  * turn before a short hunt ends.
  */
-const DENSE_SHARE = { firstCycle: 0.22, later: 0.4, withoutLeader: 0.65 };
+const DENSE_SHARE = { firstCycle: 0.25, later: 0.5, withoutLeader: 0.65 };
 
 /** The faults of one scenario or of one dense round, timed as if they began a trial. */
 interface Round extends Pick<Trial, 'faults' | 'isExact'> {

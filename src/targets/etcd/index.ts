@@ -72,7 +72,8 @@ export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls())
     hasLeader: true,
     // The status has the term of the last applied entry.
     reportsLaggingTerm: true,
-    survives: 'partition kill pause slow reset flap membership transfer power disk loss'.split(' '),
+    // `disk` is absent, because a failed write can corrupt the WAL (docs/systems/etcd.md).
+    survives: 'partition kill pause slow reset flap membership transfer power loss'.split(' '),
     huntSettings: {
       always: { 'etcd.electionTimeout': '300ms', 'etcd.heartbeatInterval': '30ms' },
       sometimes: [{ 'etcd.snapshotCount': '100' }, { 'etcd.preVote': 'false' }],

@@ -172,7 +172,7 @@ test('a hunt sets the share only for a cluster that Gong starts, and where it ca
     load: LOAD,
     clusterKind: { startsNodes: true },
   };
-  expect(chooseLargeShare(base)).toBe(0.02);
+  expect(chooseLargeShare(base)).toBe(0.005);
   for (const change of [
     { clusterKind: { startsNodes: false } },
     { workload: getWorkload('counter') },
