@@ -115,7 +115,8 @@ async function narrowTrial(whole: Trial, options: ReproduceOptions, runs: number
   ] as const;
   const reservedSeconds = secondsLeft() / 2;
   for (const [label, trial] of attempts) {
-    for (let done = 0; trial && done < runs && secondsLeft() > reservedSeconds; done += jobs) {
+    if (trial === undefined) continue;
+    for (let done = 0; done < runs && secondsLeft() > reservedSeconds; done += jobs) {
       const results = await repeat(trial, Math.min(jobs, runs));
       const failed = results.filter((one) => one === 'recurred').length;
       report(`trying ${label}: failed ${failed} of ${results.length}`);

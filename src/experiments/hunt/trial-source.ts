@@ -29,6 +29,7 @@ import { HUNT_SCENARIOS } from './scenarios/index.ts';
 import type { HuntScenario, ScenarioMeans } from './scenarios/scenario.ts';
 import { listClusterStates } from './states.ts';
 import { StoreProfile } from './store-profile.ts';
+import { drawClientOptions, drawKeyOperations, drawLoad } from './trial-load.ts';
 import { listRounds } from './trial-rounds.ts';
 import { drawSettings, findCommonSettings, WRITING_READ_SHARE } from './trial-settings.ts';
 import {
@@ -45,29 +46,8 @@ const TRIAL_LENGTH = { units: 25, leastNs: 30 * SECOND, mostNs: 120 * SECOND };
 const LAST_TRIAL_LENGTHS_MAX = 1.35;
 /** Scenarios scale their times to at least this failover time, which probes can still resolve. */
 const SCENARIO_FAILOVER_NS_MIN = 200 * MILLISECOND;
-/**
- * The client timeout, in failover times. A short one frees the clients for the new leader. A long one
- * lets them receive the responses that a node sends after its own retries, or after the heal.
- */
-const CLIENT_TIMEOUT_FAILOVERS = { short: 1.5, long: 6 };
-const LONG_TIMEOUT_PROBABILITY = { withLeader: 0.35, withoutLeader: 0.75 };
-/**
- * With few operations per key, more writes are the last of their key. The check also stays quick
- * when dense faults leave many operations indeterminate.
- */
-const KEY_OPERATIONS = { few: '20', watched: '80', many: '200' };
 /** A restart of a heavy target takes longer than its failover. */
 const HEAVY_TARGET_UNIT_NS = 3 * SECOND;
-/**
- * An open loop keeps writing to both the old and the new leader, and leaves CPU for other trials.
- * At the lower rate, some clients are still free when the first requests time out.
- */
-const OPEN_LOOP = { probability: 0.8, rates: [100, 100, 300], clients: 150, costlyClients: 24 };
-const OPEN_LOOP_RATE_PER_WORKLOAD_MIN = 50;
-/** An open loop near the measured throughput would overload a store that recovers from a fault. */
-const OPEN_LOOP_THROUGHPUT_SHARE = 0.3;
-const CLOSED_LOOP_CLIENTS = { perNode: [2, 6], perWritingNode: 6, perWorkloadMin: 4 };
-const SESSIONS_PROBABILITY = 0.5;
 
 export interface TrialSourceOptions extends Partial<Pick<ScheduleLimits, 'faultDuration'>> {
   readonly space: SearchSpace;
@@ -184,7 +164,7 @@ export class TrialSource {
     const mix = this.#workloads.draw(isFirst ? 'calibration' : purpose, random);
     const sized = isFirst || this.#rounds.cycle === 0 ? defaultCluster : this.#drawCluster(random);
     const cluster = number % 2 === 1 ? dropExcusingFaults(sized, mix) : sized;
-    const { progressTimeout, ...client } = this.#drawClientOptions(mix, isFirst, random);
+    const { progressTimeout, ...client } = drawClientOptions(this.#profile, mix, isFirst, random);
     // Only a long period without faults lets timers expire, and shows a stall that starts late.
     const stallNs = (parseDuration(progressTimeout ?? '') ?? 0) + SECOND;
     const isQuiet = isNewCycle && this.#rounds.cycle % 2 === 1 && leftNs > 3 * stallNs;
@@ -204,16 +184,12 @@ export class TrialSource {
       options.audit ??
       this.#audits.admit({ seed, lengthNs, auditNs: hasTime ? auditNs : Infinity, isUrgent });
     const load = isFirst || (isQuiet && drawnRounds.load === 'any') ? 'closed' : drawnRounds.load;
-    const { few, watched, many } = KEY_OPERATIONS;
-    // A watch needs a key that its client has seen before.
-    const hasWatches = mix.some(({ config }) => config.workload.functions.includes('watch'));
-    const keyOps = hasWatches ? watched : load === 'open' ? few : random.pick([few, many]);
     const drawn: ReplayOptions = {
       ...(space.base.clusterKind.startsNodes && { nodes: String(cluster.nodes) }),
       ...client,
       duration: durationForFaults(faults, { audit }, faults.length === 0 ? lengthNs : quietNs),
-      ...this.#drawLoad(cluster.nodes, mix, load, random),
-      ...(!isFirst && mix.some(hasMarkers) && { keyOps }),
+      ...drawLoad(this.#profile, cluster.nodes, mix, load, random),
+      ...(!isFirst && mix.some(hasMarkers) && { keyOps: drawKeyOperations(mix, load, random) }),
       ...(options.protocolChecks !== false && progressTimeout && { progressTimeout }),
       audit,
       // The user may have named only some faults because the store does not survive the others.
@@ -319,55 +295,6 @@ export class TrialSource {
     const { base } = this.#options.space;
     const given = { ...findCommonSettings(base), ...base.explicitSettings };
     return base.target.electionTimeoutNsMax?.(base.target.resolveSettings(given));
-  }
-
-  #drawClientOptions(
-    mix: WorkloadMix,
-    isFirst: boolean,
-    random: SeededRandomGenerator,
-  ): ReplayOptions {
-    const { target, readMode } = mix[0].config;
-    const sessions =
-      !isFirst && target.hasSessions === true && random.float() < SESSIONS_PROBABILITY;
-    const { withLeader, withoutLeader } = LONG_TIMEOUT_PROBABILITY;
-    // A session resends its request within the timeout.
-    const isPatient =
-      sessions ||
-      mix.some(({ config }) => config.workload.inSessions === true) ||
-      random.float() < (target.hasLeader === true ? withLeader : withoutLeader);
-    return {
-      workload: mix.map(({ config }) => config.workload.name).join(','),
-      readMode,
-      ...(sessions && { sessions }),
-      ...(mix.some((one) => one.hasDocumentedAnomalies) && { allowDocumented: true }),
-      ...this.#profile.chooseTimeouts(CLIENT_TIMEOUT_FAILOVERS[isPatient ? 'long' : 'short']),
-    };
-  }
-
-  /** @param load - `closed` for the first trial, whose throughput limits later rates */
-  #drawLoad(
-    nodes: number,
-    mix: WorkloadMix,
-    load: HuntScenario['load'] | 'closed',
-    random: SeededRandomGenerator,
-  ): ReplayOptions {
-    const { probability, rates, costlyClients } = OPEN_LOOP;
-    const { hasCostlyClients = false, isHeavy = false } = this.#options.space.base.target;
-    const clients = hasCostlyClients ? costlyClients : OPEN_LOOP.clients;
-    const isOpen = load === 'open' || (load === 'any' && random.float() < probability);
-    if (!isOpen || isHeavy) {
-      const { perNode, perWritingNode, perWorkloadMin } = CLOSED_LOOP_CLIENTS;
-      const each = load === 'writes' ? perWritingNode : random.pick(perNode);
-      return { concurrency: String(Math.max(perWorkloadMin * mix.length, nodes * each)) };
-    }
-    const least = OPEN_LOOP_RATE_PER_WORKLOAD_MIN;
-    const wanted = Math.max(
-      least * mix.length,
-      load === 'open' ? Math.max(...rates) : random.pick(rates),
-    );
-    const most = OPEN_LOOP_THROUGHPUT_SHARE * (this.#profile.okPerSecond ?? Infinity);
-    const rate = Math.max(least, Math.min(wanted, Math.round(most)));
-    return { concurrency: String(clients), rate: `${rate}/s` };
   }
 }
 

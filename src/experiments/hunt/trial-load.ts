@@ -1,0 +1,90 @@
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
+import type { ReplayOptions } from '../run/replay-file.ts';
+import type { HuntScenario } from './scenarios/scenario.ts';
+import type { StoreProfile } from './store-profile.ts';
+import type { WorkloadMix } from './workload-rotation.ts';
+
+/**
+ * The client timeout, in failover times. A short one frees the clients for the new leader. A long one
+ * lets them receive the responses that a node sends after its own retries, or after the heal.
+ */
+const CLIENT_TIMEOUT_FAILOVERS = { short: 1.5, long: 6 };
+const LONG_TIMEOUT_PROBABILITY = { withLeader: 0.35, withoutLeader: 0.75 };
+/**
+ * With few operations per key, more writes are the last of their key. The check also stays quick
+ * when dense faults leave many operations indeterminate.
+ */
+const KEY_OPERATIONS = { few: '20', watched: '80', many: '200' };
+/**
+ * An open loop keeps writing to both the old and the new leader, and leaves CPU for other trials.
+ * At the lower rate, some clients are still free when the first requests time out.
+ */
+const OPEN_LOOP = { probability: 0.8, rates: [100, 100, 300], clients: 150, costlyClients: 24 };
+const OPEN_LOOP_RATE_PER_WORKLOAD_MIN = 50;
+/** An open loop near the measured throughput would overload a store that recovers from a fault. */
+const OPEN_LOOP_THROUGHPUT_SHARE = 0.3;
+const CLOSED_LOOP_CLIENTS = { perNode: [2, 6], perWritingNode: 6, perWorkloadMin: 4 };
+const SESSIONS_PROBABILITY = 0.5;
+
+/** The first trial has a `closed` loop, whose throughput limits later rates. */
+type TrialLoad = HuntScenario['load'] | 'closed';
+
+export function drawClientOptions(
+  profile: StoreProfile,
+  mix: WorkloadMix,
+  isFirst: boolean,
+  random: SeededRandomGenerator,
+): ReplayOptions {
+  const { target, readMode } = mix[0].config;
+  const sessions = !isFirst && target.hasSessions === true && random.float() < SESSIONS_PROBABILITY;
+  const { withLeader, withoutLeader } = LONG_TIMEOUT_PROBABILITY;
+  // A session resends its request within the timeout.
+  const isPatient =
+    sessions ||
+    mix.some(({ config }) => config.workload.inSessions === true) ||
+    random.float() < (target.hasLeader === true ? withLeader : withoutLeader);
+  return {
+    workload: mix.map(({ config }) => config.workload.name).join(','),
+    readMode,
+    ...(sessions && { sessions }),
+    ...(mix.some((one) => one.hasDocumentedAnomalies) && { allowDocumented: true }),
+    ...profile.chooseTimeouts(CLIENT_TIMEOUT_FAILOVERS[isPatient ? 'long' : 'short']),
+  };
+}
+
+export function drawLoad(
+  profile: StoreProfile,
+  nodes: number,
+  mix: WorkloadMix,
+  load: TrialLoad,
+  random: SeededRandomGenerator,
+): ReplayOptions {
+  const { probability, rates, costlyClients } = OPEN_LOOP;
+  const { hasCostlyClients = false, isHeavy = false } = mix[0].config.target;
+  const clients = hasCostlyClients ? costlyClients : OPEN_LOOP.clients;
+  const isOpen = load === 'open' || (load === 'any' && random.float() < probability);
+  if (!isOpen || isHeavy) {
+    const { perNode, perWritingNode, perWorkloadMin } = CLOSED_LOOP_CLIENTS;
+    const each = load === 'writes' ? perWritingNode : random.pick(perNode);
+    return { concurrency: String(Math.max(perWorkloadMin * mix.length, nodes * each)) };
+  }
+  const least = OPEN_LOOP_RATE_PER_WORKLOAD_MIN;
+  const wanted = Math.max(
+    least * mix.length,
+    load === 'open' ? Math.max(...rates) : random.pick(rates),
+  );
+  const most = OPEN_LOOP_THROUGHPUT_SHARE * (profile.okPerSecond ?? Infinity);
+  const rate = Math.max(least, Math.min(wanted, Math.round(most)));
+  return { concurrency: String(clients), rate: `${rate}/s` };
+}
+
+export function drawKeyOperations(
+  mix: WorkloadMix,
+  load: TrialLoad,
+  random: SeededRandomGenerator,
+): string {
+  const { few, watched, many } = KEY_OPERATIONS;
+  // A watch needs a key that its client has seen before.
+  const hasWatches = mix.some(({ config }) => config.workload.functions.includes('watch'));
+  return hasWatches ? watched : load === 'open' ? few : random.pick([few, many]);
+}
