@@ -54,7 +54,6 @@ function defineGoShardSuite(name: string, isLate: boolean, foundMin: number): De
 }
 
 export const DETECTION_SUITES: readonly DetectionSuite[] = [
-  // The minimums of these two suites are goals, not measurements.
   defineGoShardSuite('go-shard', false, 6),
   // These bugs test the hunt on unseen faults, so they must not be used to tune it.
   defineGoShardSuite('go-shard-late', true, 4),
