@@ -91,10 +91,15 @@ export class RoundPlanner {
     return true;
   }
 
+  /** Whether scenarios still wait for their first turn. Most aim at a leader, and then go before all else. */
+  prefersScenarios({ hasLeader }: ScenarioMeans): boolean {
+    return this.#cycle === 0 && hasLeader;
+  }
+
   /** Whether the next trial probably gives a scenario that needs many writes its first turn. */
   isWritingNext(means: ScenarioMeans): boolean {
     const next = this.#agenda.find((one) => one.findMissingMeans(means) === undefined);
-    return this.#cycle === 0 && means.hasLeader && next?.load === 'writes';
+    return this.prefersScenarios(means) && next?.load === 'writes';
   }
 
   /** Gives a scenario its turn again, because its trial ended before its round. */
@@ -118,8 +123,8 @@ export class RoundPlanner {
     for (let usedNs = 0; ;) {
       const [first] = rounds;
       // While other scenarios wait, a costly trial takes all of its own kind, and no dense round.
-      const isHurried = this.#cycle === 0 && context.hasLeader && isCostly(first);
-      const leftNs = (isHurried ? request.leftNs : context.limits.endNs) - usedNs;
+      const hasOnlyScenarios = this.prefersScenarios(context) && isCostly(first);
+      const leftNs = (hasOnlyScenarios ? request.leftNs : context.limits.endNs) - usedNs;
       if (first !== undefined && (isCalibration || leftNs < LAST_ROUND_SHARE_MIN * denseNs)) break;
       const own = { ...request, context: limitRound(context, leftNs, first === undefined) };
       const candidates = usable.filter(
@@ -128,14 +133,14 @@ export class RoundPlanner {
       const prefersDense =
         first === undefined ? isDenseTrial : this.#measureDenseDeficitNs(context) >= denseNs / 2;
       const drawDense = (): Round | undefined =>
-        isHurried ? undefined : this.#drawDenseRound(own, rounds, random);
+        hasOnlyScenarios ? undefined : this.#drawDenseRound(own, rounds, random);
       const round =
         (prefersDense ? drawDense() : undefined) ??
         this.#drawScenarioRound(own, candidates, rounds, random) ??
         drawDense();
       if (round === undefined) break;
       rounds.push(round);
-      if (this.#cycle > 0 || !context.hasLeader || !isCostly(round))
+      if (!this.prefersScenarios(context) || !isCostly(round))
         this.#plannedNs.all += round.lengthNs;
       if (round.scenario === undefined) this.#plannedNs.dense += round.lengthNs;
       usedNs += round.lengthNs + ROUND_GAP_NS + measureAuditExcessNs(round.scenario, request);

@@ -178,7 +178,7 @@ export class TrialSource {
     const { faults, isExact, rounds, needsAudit: isUrgent } = drawnRounds;
     const lengthNs = faults.length === 0 ? TRIAL_WITHOUT_FAULTS_NS : drawnRounds.lengthNs + quietNs;
     // The scenarios of the first cycle go before a further audit.
-    const isDeferred = this.#rounds.cycle === 0 && request.context.hasLeader;
+    const isDeferred = this.#rounds.prefersScenarios(means);
     const hasTime = isUrgent || (!isDeferred && lengthNs + auditNs <= leftNs);
     const audit =
       options.audit ??

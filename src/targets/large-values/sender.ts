@@ -196,7 +196,7 @@ export class LargeValueSender {
   #recordProbe(result: ProbeResult): void {
     if (this.#state !== 'probing') return;
     const { hasCustomClients, valueBytesMax } = this.#run.target;
-    // A client that was written for integers owes nothing to strings. Any other must not alter them.
+    // A client that was written for integers owes nothing to strings, unless it has returned part of one.
     const owesStrings =
       this.#hasStrings || hasCustomClients !== true || valueBytesMax !== undefined;
     if (

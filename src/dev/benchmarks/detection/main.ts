@@ -11,7 +11,6 @@ import { type Detection, DetectionJournal } from './journal.ts';
 import { runHunt } from './run-hunt.ts';
 import { DETECTION_SUITES, type DetectionSuite } from './suites.ts';
 
-/** Enough for ten runs of a replay that could not be shortened. */
 const SHRINK_BUDGET = '6m';
 
 const { values, positionals } = parseArgs({

@@ -63,10 +63,10 @@ export const DETECTION_SUITES: readonly DetectionSuite[] = [
     ...defineGoRaftSuite('go-storage', ['storage'], '--storage-model', 'posix'),
     foundMin: 5,
   },
-  // The documented weakness of this target would excuse each of these bugs in a trial with a kill.
+  // The documented weakness of this target would excuse the lost writes of this bug in a trial with a kill.
   {
     ...defineGoRaftSuite('go-excused', []),
-    bugs: ['prev-term-unchecked', 'commit-beyond-match'],
+    bugs: ['commit-beyond-match'],
     budget: '2m',
     seeds: 1,
     foundMin: 1,
