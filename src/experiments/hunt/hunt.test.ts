@@ -391,3 +391,15 @@ test('storage faults and closed loops of writes stay apart from the other scenar
     expect(new Set(groups).size).toBeLessThan(2);
   }
 });
+
+test('a dense trial requires the evidence of kills, partitions and at most one other kind', async () => {
+  const trials = await drawTrials({ target: 'raft', nodes: '3' });
+  const dense = trials.filter(({ rounds = [] }) => rounds.every((name) => name === undefined));
+  expect(dense.length).toBeGreaterThan(0);
+  for (const { faults } of dense) {
+    const required = faults.filter(({ isOptional }) => isOptional !== true);
+    expect(required.some(({ round }) => round === undefined)).toBe(true);
+    const kinds = new Set(required.map(({ kind }) => kind));
+    expect(kinds.difference(new Set(['kill', 'partition'])).size).toBeLessThan(2);
+  }
+});

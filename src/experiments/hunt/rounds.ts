@@ -273,19 +273,27 @@ function toTimedSchedule(
   return { faults: sequence, isExact: false };
 }
 
+/** Kills and partitions must show their evidence. A first round without them requires its most frequent kind. */
+function listRequiredKinds(first: Round | undefined, means: ScenarioMeans): readonly string[] {
+  const primary = means.faults
+    .filter((one) => isKill(one) || isPartition(one))
+    .map(({ kind }) => kind);
+  if (first?.scenario !== undefined || first?.faults.some(({ kind }) => primary.includes(kind)))
+    return primary;
+  const groups = [...Map.groupBy(first?.faults ?? [], ({ kind }) => kind)];
+  const [commonest] = groups.toSorted(([, a], [, b]) => b.length - a.length);
+  return commonest === undefined ? primary : [...primary, commonest[0]];
+}
+
 /** A scenario that needs the audit comes last, because a later restart could repair its damage. */
 function chainRounds(drawn: readonly Round[], request: RoundRequest): DrawnRounds {
   const isAudited = ({ scenario }: Round): boolean => scenario?.needsAudit === true;
   const rounds = drawn.toSorted((a, b) => Number(isAudited(a)) - Number(isAudited(b)));
   const { context, leftNs, areFaultsNamed } = request;
-  const isPrimary = ({ kind }: TrialFault): boolean =>
-    context.faults.some((one) => one.kind === kind && (isKill(one) || isPartition(one)));
   const [first] = rounds;
   // A rare kind without an effect would void the whole trial. The hunt reports such kinds instead.
-  const hasOptional =
-    !areFaultsNamed &&
-    first?.isExact === true &&
-    (first.scenario !== undefined || first.faults.some(isPrimary));
+  const hasOptional = !areFaultsNamed && first?.isExact === true;
+  const required = listRequiredKinds(first, context);
   const lengthNs = rounds.reduce((sum, one) => sum + one.lengthNs + ROUND_GAP_NS, 0);
   let offsetNs = 0;
   const faults = rounds.flatMap((one, round) => {
@@ -297,7 +305,7 @@ function chainRounds(drawn: readonly Round[], request: RoundRequest): DrawnRound
       ...fault,
       atNs: startNs + fault.atNs,
       ...(round > 0 && { round, latestNs }),
-      ...(hasOptional && one.scenario === undefined && !isPrimary(fault) && { isOptional: true }),
+      ...(hasOptional && !one.scenario && !required.includes(fault.kind) && { isOptional: true }),
     }));
   });
   const loads = rounds.map(({ scenario }) => scenario?.load);
