@@ -39,7 +39,7 @@ const dataRestored: EvidenceRequirement = {
   name: 'data-restored',
   describeMissing: ({ caughtUp }) =>
     caughtUp === false
-      ? 'expected the wiped node to catch up within 10 s, but it did not: see its log, or reduce --rate'
+      ? 'expected the wiped node to catch up within 30 s, but it did not: see its log, or reduce --rate'
       : undefined,
 };
 

@@ -161,7 +161,7 @@ export type FaultRecord = FaultIdentity &
         readonly required: readonly string[];
         /** Set if the fault was allowed to overlap others: whether one was active close to it. */
         readonly overlapped?: boolean;
-        /** For a wipe, whether all nodes had caught up within 10 s of the heal. */
+        /** For a wipe, whether all nodes had caught up within 30 s of the heal. */
         readonly caughtUp?: boolean;
         readonly election: ElectionEvidence | null;
         readonly goal?: FaultGoal;

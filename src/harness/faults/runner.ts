@@ -28,6 +28,8 @@ import { chooseVictims, waitLimitNs } from './victims.ts';
 
 /** How long a fault waits for the cluster to recover from the previous fault. */
 const CLUSTER_SETTLE_TIMEOUT_NS = 10 * SECOND;
+/** How long a wiped node may need to recover. It receives all data again, while the load continues. */
+const RESTORE_TIMEOUT_NS = 30 * SECOND;
 /** The time between a heal and the start of the next fault when the plan is behind schedule. */
 const FAULT_GAP_NS = SECOND;
 /** Optional faults that have queued up behind a slow one would prolong the run. */
@@ -459,7 +461,7 @@ export class NemesisRunner {
     if (effects.includes('deletes-data')) {
       const isRestored = (): boolean =>
         observer.isSettled() && observer.laggingVoters().length === 0;
-      const caughtUp = await observer.waitUntil(isRestored, CLUSTER_SETTLE_TIMEOUT_NS, signal);
+      const caughtUp = await observer.waitUntil(isRestored, RESTORE_TIMEOUT_NS, signal);
       this.#isDataAtRisk = !caughtUp;
       const at = this.#records.findIndex((one) => one.fault === fault);
       const record = this.#records[at];
