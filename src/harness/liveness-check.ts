@@ -73,6 +73,8 @@ export class LivenessChecker {
   #committedBefore = { sinceNs: -1, index: 0 };
   /** Until when the load is reduced for a store that commits entries while its writes fail. */
   #overloadedUntilNs = 0;
+  /** `Stall.failures` stays empty if the commits restart the stall before each request times out. */
+  #hasLastWriteFailed = false;
   readonly #turns = new KeyedSerialQueue();
   #situation = '';
   #situationSinceNs = 0;
@@ -86,6 +88,7 @@ export class LivenessChecker {
   record({ node, completion, invokedNs, completedNs }: FinishedOperation, isWrite: boolean): void {
     const name = isWrite ? 'write' : 'read';
     const stall = this.#stalls.get(name);
+    if (isWrite) this.#hasLastWriteFailed = completion.type !== 'ok';
     if (completion.type === 'ok') {
       // An overloaded node may miss every probe, and still serve its clients.
       this.#silent.delete(node);
@@ -164,7 +167,7 @@ export class LivenessChecker {
     if (this.#committedBefore.sinceNs !== writes.sinceNs)
       this.#committedBefore = { sinceNs: writes.sinceNs, index };
     if (index - this.#committedBefore.index < OVERLOAD_ENTRIES_MIN) return;
-    if (writes.failures.size > 0 && faults.startedFaults.length === 0)
+    if (this.#hasLastWriteFailed && faults.startedFaults.length === 0)
       this.#overloadedUntilNs = clock.now() + RELIEF_SHARE * timeoutNs;
     for (const stall of this.#stalls.values()) restart(stall, clock.now());
   }

@@ -20,6 +20,8 @@ const KEY_OPERATIONS = { few: '20', watched: '80', many: '200' };
  * At the lower rate, some clients are still free when the first requests time out.
  */
 const OPEN_LOOP = { probability: 0.8, rates: [100, 100, 300], clients: 150, costlyClients: 24 };
+/** Clients with sessions resend their requests, which multiplies the load on a store that recovers. */
+const OPEN_LOOP_SESSION_CLIENTS = 48;
 const OPEN_LOOP_RATE_PER_WORKLOAD_MIN = 50;
 /** An open loop near the measured throughput would overload a store that recovers from a fault. */
 const OPEN_LOOP_THROUGHPUT_SHARE = 0.3;
@@ -40,8 +42,7 @@ export function drawClientOptions(
   const { withLeader, withoutLeader } = LONG_TIMEOUT_PROBABILITY;
   // A session resends its request within the timeout.
   const isPatient =
-    sessions ||
-    mix.some(({ config }) => config.workload.inSessions === true) ||
+    usesSessions(mix, sessions) ||
     random.float() < (target.hasLeader === true ? withLeader : withoutLeader);
   return {
     workload: mix.map(({ config }) => config.workload.name).join(','),
@@ -52,16 +53,21 @@ export function drawClientOptions(
   };
 }
 
+function usesSessions(mix: WorkloadMix, sessions: boolean | undefined): boolean {
+  return sessions === true || mix.some(({ config }) => config.workload.inSessions === true);
+}
+
 export function drawLoad(
   profile: StoreProfile,
-  nodes: number,
+  { nodes, sessions }: { readonly nodes: number; readonly sessions: boolean | undefined },
   mix: WorkloadMix,
   load: TrialLoad,
   random: SeededRandomGenerator,
 ): ReplayOptions {
   const { probability, rates, costlyClients } = OPEN_LOOP;
   const { hasCostlyClients = false, isHeavy = false } = mix[0].config.target;
-  const clients = hasCostlyClients ? costlyClients : OPEN_LOOP.clients;
+  const cheapClients = usesSessions(mix, sessions) ? OPEN_LOOP_SESSION_CLIENTS : OPEN_LOOP.clients;
+  const clients = hasCostlyClients ? costlyClients : cheapClients;
   const isOpen = load === 'open' || (load === 'any' && random.float() < probability);
   if (!isOpen || isHeavy) {
     const { perNode, perWritingNode, perWorkloadMin } = CLOSED_LOOP_CLIENTS;

@@ -184,11 +184,12 @@ export class TrialSource {
       options.audit ??
       this.#audits.admit({ seed, lengthNs, auditNs: hasTime ? auditNs : Infinity, isUrgent });
     const load = isFirst || (isQuiet && drawnRounds.load === 'any') ? 'closed' : drawnRounds.load;
+    const sessions = options.sessions ?? client.sessions;
     const drawn: ReplayOptions = {
       ...(space.base.clusterKind.startsNodes && { nodes: String(cluster.nodes) }),
       ...client,
       duration: durationForFaults(faults, { audit }, faults.length === 0 ? lengthNs : quietNs),
-      ...drawLoad(this.#profile, cluster.nodes, mix, load, random),
+      ...drawLoad(this.#profile, { nodes: cluster.nodes, sessions }, mix, load, random),
       ...(!isFirst && mix.some(hasMarkers) && { keyOps: drawKeyOperations(mix, load, random) }),
       ...(options.protocolChecks !== false && progressTimeout && { progressTimeout }),
       audit,
