@@ -85,10 +85,16 @@ export interface PlannedFault {
 }
 
 /**
- * An election has begun, a leader was elected, a node is catching up, the members are changing, or a
- * write succeeded.
+ * An election has begun, a node has responded to a candidate, a leader was elected, a node is catching
+ * up, the members are changing, or a write succeeded.
  */
-export type FaultTrigger = 'candidacy' | 'election' | 'catch-up' | 'membership-change' | 'write';
+export type FaultTrigger =
+  | 'candidacy'
+  | 'vote'
+  | 'election'
+  | 'catch-up'
+  | 'membership-change'
+  | 'write';
 
 /** The observed state of the cluster, from which a fault's victims are chosen. */
 export interface ClusterView {

@@ -217,13 +217,18 @@ export class ClusterStatusPoller {
   }
 
   /** Resolves to true as soon as the condition holds, or to false on a timeout or an abort. */
-  async waitUntil(holds: () => boolean, withinNs: number, signal: AbortSignal): Promise<boolean> {
+  async waitUntil(
+    holds: () => boolean,
+    withinNs: number,
+    signal: AbortSignal,
+    pollNs: number = CONDITION_POLL_NS,
+  ): Promise<boolean> {
     const { clock } = this.#options;
     const deadlineNs = clock.now() + withinNs;
     while (!holds()) {
       const leftNs = deadlineNs - clock.now();
       if (leftNs <= 0 || signal.aborted) return false;
-      await clock.sleep(Math.min(CONDITION_POLL_NS, leftNs), signal);
+      await clock.sleep(Math.min(pollNs, leftNs), signal);
     }
     return true;
   }

@@ -227,6 +227,26 @@ test.each([{ role: 'candidate' as const }, { term: 9, leader: undefined }])(
   },
 );
 
+test.each(['candidate', 'follower'] as const)(
+  'a fault that waits for a vote hits a campaigning %s when another node enters its term',
+  async (role) => {
+    const fault = planned('partition:one', 1, 1, { on: 'vote' });
+    const { faults } = await run(inLanes(fault), (store, clock) => {
+      const target = store.createFakeTarget();
+      const probe: typeof target.probe = async (url, timeoutNs) => {
+        const status = await target.probe(url, timeoutNs);
+        const now = clock.now() / SECOND;
+        const voter = { ...status, term: 9, leader: undefined };
+        if (url.endsWith('n4') && now >= 3 && now < 4) return { ...voter, role };
+        return url.endsWith('n3') && now >= 3.5 && now < 4 ? voter : status;
+      };
+      return { target: { ...target, probe } };
+    });
+    expect([faults[0]?.victims, seconds(faults[0]?.startedNs)]).toEqual([['n4'], 3.5]);
+    expect(faults[0]?.hitCandidate).toBe(true);
+  },
+);
+
 test('a round starts after the earlier rounds, keeps its distances, and is skipped if too late', async () => {
   const { faults, gateFailures } = await run(
     inLanes(
@@ -261,8 +281,9 @@ test('a node that misses every probe but serves its clients is not reported as s
   expect(checks).toEqual([]);
 });
 
-test('a store that works through the requests of clients that gave up is not reported as stalled', async () => {
-  const { findings, history } = await run([], (store, clock) => {
+/** @param describe - returns the status of every node at a time */
+function runOverloadedStore(describe: (nowNs: number) => object) {
+  return run([], (store, clock) => {
     let freeNs = 0;
     const target = store.createFakeTarget();
     const connect: typeof target.connect = (url, options) => {
@@ -280,7 +301,7 @@ test('a store that works through the requests of clients that gave up is not rep
         },
       };
     };
-    const probe: typeof target.probe = async () => ({});
+    const probe: typeof target.probe = async () => describe(clock.now());
     return {
       target: { ...target, connect, probe, hasLeader: false },
       load: { concurrency: 60, keyOps: 20, values: undefined, ratePerSecond: 100 },
@@ -289,9 +310,22 @@ test('a store that works through the requests of clients that gave up is not rep
       progressTimeoutNs: 10 * SECOND,
     };
   });
+}
+
+test('a store that works through the requests of clients that gave up is not reported as stalled', async () => {
+  const { findings, history } = await runOverloadedStore(() => ({}));
   expect(history.filter(({ type }) => type !== 'ok' && type !== 'invoke').length).toBeGreaterThan(
     99,
   );
+  expect(findings).toEqual([]);
+});
+
+test('an overloaded store recovers although it commits many entries within each client timeout', async () => {
+  const { findings, history } = await runOverloadedStore((nowNs) => ({
+    commitIndex: Math.floor((400 * nowNs) / SECOND),
+  }));
+  const late = history.filter(({ time = 0 }) => time > 15 * SECOND && time < 30 * SECOND);
+  expect(late.filter(({ type }) => type === 'ok').length).toBeGreaterThan(10);
   expect(findings).toEqual([]);
 });
 

@@ -2,15 +2,20 @@ import type { Clock } from '../../contracts/clock.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type { FaultTrigger } from '../../contracts/nemesis.ts';
 import { assertNever } from '../../lib/assert.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
 import type { ClusterStatusPoller } from '../observer.ts';
 
 export const FAULT_TRIGGERS = [
   'candidacy',
+  'vote',
   'election',
   'catch-up',
   'membership-change',
   'write',
 ] as const;
+
+/** A vote is in flight for only half a round trip. */
+const VOTE_POLL_NS = 2 * MILLISECOND;
 
 /** Lets faults wait for the events that trigger them. */
 export class FaultTriggers {
@@ -32,7 +37,7 @@ export class FaultTriggers {
   /**
    * Resolves at the next event, after `withinNs`, or when `signal` aborts.
    *
-   * @returns for `candidacy`, the candidate
+   * @returns for `candidacy` and `vote`, the candidate
    */
   async waitFor(
     trigger: FaultTrigger,
@@ -47,9 +52,36 @@ export class FaultTriggers {
       return undefined;
     }
     using _probing = this.#observer.probeFaster();
+    if (trigger === 'vote') return await this.#waitForVote(withinNs, signal);
     await this.#observer.waitUntil(watchProbes(trigger, this.#observer), withinNs, signal);
     return trigger === 'candidacy' ? findCandidate(this.#observer) : undefined;
   }
+
+  async #waitForVote(withinNs: number, signal: AbortSignal): Promise<NodeId | undefined> {
+    const observer = this.#observer;
+    let candidate: NodeId | undefined;
+    const hasVote = (): boolean => {
+      const reported = observer.voters.find(
+        (node) => observer.status(node)?.role === 'candidate' && hasVoter(observer, node),
+      );
+      // A candidate that only its term reveals must be remembered, because its voter takes that term.
+      candidate = reported ?? findCandidate(observer) ?? candidate;
+      return candidate !== undefined && hasVoter(observer, candidate);
+    };
+    const wasSeen = await observer.waitUntil(hasVote, withinNs, signal, VOTE_POLL_NS);
+    return wasSeen ? candidate : undefined;
+  }
+}
+
+/** Whether a follower has entered the term of an undecided election. Without terms, a candidacy suffices. */
+function hasVoter(observer: ClusterStatusPoller, candidate: NodeId): boolean {
+  const own = observer.status(candidate);
+  if (own === undefined || own.role === 'leader' || own.leader) return false;
+  const isVoter = (node: NodeId): boolean => {
+    const { role, leader, term } = observer.status(node) ?? {};
+    return node !== candidate && role === 'follower' && !leader && term === own.term;
+  };
+  return own.term === undefined ? own.role === 'candidate' : observer.voters.some(isVoter);
 }
 
 /** Many stores report a candidate as a follower. Its term then exceeds all others, and it has no leader. */
@@ -66,7 +98,7 @@ function findCandidate(observer: ClusterStatusPoller): NodeId | undefined {
 
 /** Returns a condition that holds once the probes show the event, from now on. */
 function watchProbes(
-  trigger: Exclude<FaultTrigger, 'write'>,
+  trigger: Exclude<FaultTrigger, 'write' | 'vote'>,
   observer: ClusterStatusPoller,
 ): () => boolean {
   switch (trigger) {

@@ -18,12 +18,15 @@ export const interruptedElection: HuntScenario = {
     const onLeader = schedule.find([isPartition], 'leader');
     const onCandidate = schedule.find([isPartition], 'one');
     for (let i = 0; i < ELECTIONS && schedule.hasTime(); i++) {
-      // The votes travel in the second half of a round trip, and the probe reports the candidate late.
-      const afterNs = schedule.drawFailovers(0.4 * DELAY_SHARE, 1.1 * DELAY_SHARE);
       const durationNs = schedule.drawFailovers(3.5, 4);
-      schedule.addAlongside(onLeader, schedule.drawFailovers(1.2, 1.5));
-      schedule.addAlongside(onCandidate, durationNs, { on: 'candidacy', afterNs });
-      schedule.atNs += durationNs + schedule.drawFailovers(2, 2.5);
+      // Writes in flight would leave the logs unequal, and many candidates without a vote.
+      const details = schedule.vary(true, false) ? { onlyReads: true } : {};
+      // The cut outlasts a split vote.
+      schedule.addAlongside(onLeader, schedule.drawFailovers(2.2, 2.5), details);
+      const atNs = schedule.atNs + schedule.context.failoverNs / 4;
+      schedule.addAlongside(onCandidate, durationNs, { on: 'vote', atNs });
+      // The returning candidate causes another election, which must end before the next cut.
+      schedule.atNs += durationNs + schedule.drawFailovers(4, 4.5);
     }
     schedule.delayAllLinks(DELAY_SHARE);
     return schedule.faults;
