@@ -66,6 +66,12 @@ export interface FailoverHistory {
   leaderCuts: number;
 }
 
+/** A store that has had several leaders does fail over, even if one election was too slow. */
+export function lacksFailover(history: FailoverHistory, observer: ClusterStatusPoller): boolean {
+  const elections = observer.roleChanges.filter(({ role }) => role === 'leader');
+  return history.hasWaitedInVain && new Set(elections.map(({ node }) => node)).size < 2;
+}
+
 interface PursuitDependencies extends FailoverTimeouts {
   readonly clock: Clock;
   readonly observer: ClusterStatusPoller;
@@ -221,10 +227,7 @@ export class GoalPursuit implements Disposable {
     const findSinceNs = (): number | undefined =>
       this.#needsElection ? this.findElection()?.atNs : watch.servedNs;
     const hasFixedPrimary = this.#view.hasLeader === false && this.#view.onlyFollowersDial === true;
-    // A store that has had several leaders does fail over, even if one election was too slow.
-    const elections = observer.roleChanges.filter(({ role }) => role === 'leader');
-    const leaders = new Set(elections.map(({ node }) => node));
-    if (hasFixedPrimary || (history.hasWaitedInVain && leaders.size < 2)) return findSinceNs();
+    if (hasFixedPrimary || lacksFailover(history, observer)) return findSinceNs();
     const { electionNs, writeNs } = computeFailoverWaits(this.#ports);
     const deadlineNs = startedNs + (this.#needsElection ? electionNs : writeNs);
     const isLed = await this.#waitUntil(() => findSinceNs() !== undefined, deadlineNs, signal);

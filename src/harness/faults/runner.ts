@@ -18,7 +18,7 @@ import {
   type PlannedFaultWithNemesis,
 } from './injection.ts';
 import { LeaderAimer } from './aim.ts';
-import type { FailoverHistory } from './goal-pursuit.ts';
+import { type FailoverHistory, lacksFailover } from './goal-pursuit.ts';
 import { type LoadEnding, reachesEndOfLoad } from './last-fault.ts';
 import { areInConflict, controlsProcesses, SharedProcessControl } from './overlap.ts';
 import { FINAL_RECOVERY_NS } from './plan.ts';
@@ -138,9 +138,9 @@ export class NemesisRunner {
     );
   }
 
-  /** Whether the last fault that waited for a failover saw none. */
+  /** Whether the last fault that waited for a failover saw none, and the leader never changed. */
   get hasWaitedInVain(): boolean {
-    return this.#failovers.hasWaitedInVain;
+    return lacksFailover(this.#failovers, this.#options.observer);
   }
 
   /** When the last membership fault healed; `Infinity` while one is under way. */
