@@ -56,9 +56,16 @@ test('a schedule shrinks to the faults that the failure needs, without long gaps
   expect(reproduction).toEqual({ runs: 10, failed: 10, passesToConfirm: 3 });
 });
 
-test('a smaller schedule that failed only once by chance is abandoned', async () => {
-  const { trial, reproduction } = await shrink((seeds, run) => run === 1 || seeds.length === 20);
+test('a smaller schedule that failed only by chance is abandoned', async () => {
+  const { trial, reproduction } = await shrink((seeds, run) => run <= 2 || seeds.length === 20);
   expect([trial, reproduction.failed]).toEqual([WHOLE, 10]);
+});
+
+test('faults stay if the failure becomes rare without them', async () => {
+  const { trial, reproduction } = await shrink(
+    (seeds, run) => seeds.includes('5') && (seeds.includes('14') || run % 5 === 0),
+  );
+  expect([trial.faults.map(({ seed }) => seed), reproduction.failed]).toEqual([['5', '14'], 10]);
 });
 
 test('without time, the whole schedule is reported without a rate', async () => {

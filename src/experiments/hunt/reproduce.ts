@@ -14,6 +14,7 @@ import {
   type Repeat,
   type Reproduction,
   type ReproductionCounts,
+  type ShrinkPolicy,
 } from './shrink.ts';
 import type { SearchSpace } from './space.ts';
 import { detachRound } from './trial-rounds.ts';
@@ -30,6 +31,8 @@ export const MEASUREMENT_RUNS = 10;
 /** A shrunk schedule that passes this often in a row failed by luck, and is abandoned. */
 const UNLUCKY_PASSES = 4;
 const NARROWING_RUNS = 4;
+/** If one failure sufficed, lucky runs would remove faults until the replay rarely fails. */
+const POLICY: ShrinkPolicy = { runsMax: 3, required: 2 };
 /** The usual time for the start, the final reads and the check of a run. */
 const TRIAL_OVERHEAD_NS = 5 * SECOND;
 /** The last faults before a failure are tried on their own first. */
@@ -166,21 +169,22 @@ async function shrinkFaults(
     return counts;
   };
 
-  const tried: Repeat[] = [{ faults: all, recurrence: 'recurred' }];
+  const tried = Array.from({ length: POLICY.required }, (): Repeat => {
+    return { faults: all, recurrence: 'recurred' };
+  });
   // Most failures need a fault, so the attempt without any gets a single round.
   if (all.length > 0) tried.push({ faults: [], recurrence: 'absent' });
   const active = all.slice(-RECENT_FAULTS);
-  const policy = { runsMax: Math.max(2, Math.min(jobs, 4)), required: 1 };
   const measurementSeconds = Math.ceil(MEASUREMENT_RUNS / jobs) * trialSeconds;
   const reservedSeconds = Math.min(secondsLeft() / 2, measurementSeconds);
   /** The smaller schedules that failed, in order of decreasing size. */
   const working: FaultSubset[] = [];
   while (secondsLeft() > reservedSeconds) {
-    const { next } = chooseNextReproduction({ all, active }, tried, policy);
+    const { next } = chooseNextReproduction({ all, active }, tried, POLICY);
     if (next === undefined) break;
     const label = `trying ${next.length} of ${plural(all.length, 'fault')}`;
-    const { failed } = await runRound(next, Math.min(jobs, policy.runsMax), tried, label);
-    if (failed > 0) working.push(next);
+    const { failed } = await runRound(next, Math.min(jobs, POLICY.runsMax), tried, label);
+    if (failed >= POLICY.required) working.push(next);
   }
 
   for (;;) {

@@ -9,7 +9,12 @@ export interface Detection {
   readonly bug: string;
   readonly seed: string;
   /** Null if the hunt found nothing. */
-  readonly found: { readonly seconds: number; readonly name: string } | null;
+  readonly found: {
+    readonly seconds: number;
+    readonly name: string;
+    /** The failures in up to ten runs of the shrunk replay, if the hunt measured them. */
+    readonly failedReplays?: number | undefined;
+  } | null;
 }
 
 /** Stores the hunts of an unfinished benchmark, so that the same command resumes it. */

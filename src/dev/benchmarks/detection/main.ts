@@ -11,7 +11,9 @@ import { type Detection, DetectionJournal } from './journal.ts';
 import { runHunt } from './run-hunt.ts';
 import { DETECTION_SUITES, type DetectionSuite } from './suites.ts';
 
-const SHRINK_BUDGET = '6m';
+const SHRINK_BUDGET = '3m';
+/** With `--shrink`, this share of the findings needs a replay that failed this often. */
+const RELIABLE_REPLAYS = { shareMin: 0.8, failuresMin: 3 };
 
 const { values, positionals } = parseArgs({
   options: {
@@ -64,6 +66,7 @@ async function hunt(suite: DetectionSuite, bug: string, seed: string, env: NodeJ
   const found = finding && {
     seconds: Math.round(finding.foundNs / 1e9),
     name: finding.name.replace(`${result.target}: `, '') + rate,
+    failedReplays: failed,
   };
   journal.append({ suite: suite.name, bug, seed, found: found ?? null });
   const outcome = found ? `${found.seconds} s  ${found.name}` : JSON.stringify(result.trials);
@@ -115,5 +118,11 @@ for (const suite of DETECTION_SUITES) {
   }
   const isWhole = bugs.length === suite.bugs.length;
   if (report(suite, bugs, seeds) < suite.foundMin && isWhole) process.exitCode = 1;
+}
+if (values.shrink) {
+  const counts = journal.detections.flatMap(({ found }) => found?.failedReplays ?? []);
+  const reliable = counts.filter((count) => count >= RELIABLE_REPLAYS.failuresMin).length;
+  process.stdout.write(`${reliable} of ${counts.length} shrunk replays are reliable\n`);
+  if (reliable < RELIABLE_REPLAYS.shareMin * Math.max(1, counts.length)) process.exitCode = 1;
 }
 journal.remove();
