@@ -1,6 +1,8 @@
 import type { ListeningSocket } from '../contracts/cluster.ts';
 
 const TCP_LISTEN_STATE = '0A';
+/** No other column has two digits with a leading zero. */
+const TIME_WAIT_COLUMN = ' 06 ';
 const WILDCARD_HOSTS = ['0.0.0.0', '[::]'];
 
 /** A row of `/proc/net/tcp` or `tcp6`; see proc_pid_net(5). */
@@ -13,9 +15,11 @@ export interface TcpSocket {
   readonly inode: string;
 }
 
-/** Parses the contents of one or several socket tables. */
+/** Parses the contents of one or several socket tables, without the closed connections. */
 export function parseSocketTables(text: string): readonly TcpSocket[] {
   return text.split('\n').flatMap((row) => {
+    // Clients that time out leave many thousands of these rows.
+    if (row.includes(TIME_WAIT_COLUMN)) return [];
     const [, local = '', , state, , , , uid, , inode = ''] = row.trim().split(/\s+/);
     const [, hex, port = ''] = /^([\dA-F]{8}|[\dA-F]{32}):([\dA-F]{4})$/.exec(local) ?? [];
     if (hex === undefined) return [];
