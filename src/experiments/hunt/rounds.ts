@@ -23,7 +23,7 @@ const OVERRUN_MAX = 1.5;
  * The share of the time for dense rounds. Most scenarios aim at a leader, and each must have had its
  * turn before a short hunt ends.
  */
-const DENSE_SHARE = { firstCycle: 0.25, later: 0.5, withoutLeader: 0.65 };
+const DENSE_SHARE = { firstCycle: 0.25, later: 0.6, withoutLeader: 0.65 };
 
 /** The faults of one scenario or of one dense round, timed as if they began a trial. */
 interface Round extends Pick<Trial, 'faults' | 'isExact'> {
@@ -122,16 +122,19 @@ export class RoundPlanner {
     const rounds: Round[] = [];
     for (let usedNs = 0; ;) {
       const [first] = rounds;
-      // While other scenarios wait, a costly trial takes all of its own kind, and no dense round.
+      // While other scenarios wait, a costly trial takes no dense round. It takes all scenarios of
+      // its own kind that fit into half of the remaining budget.
       const hasOnlyScenarios = this.prefersScenarios(context) && isCostly(first);
-      const leftNs = (hasOnlyScenarios ? request.leftNs : context.limits.endNs) - usedNs;
+      const leftNs =
+        Math.max(context.limits.endNs, hasOnlyScenarios ? request.leftNs / 2 : 0) - usedNs;
       if (first !== undefined && (isCalibration || leftNs < LAST_ROUND_SHARE_MIN * denseNs)) break;
       const own = { ...request, context: limitRound(context, leftNs, first === undefined) };
       const candidates = usable.filter(
         (one) => first === undefined || measureAuditExcessNs(one, request) + denseNs <= leftNs,
       );
+      const deficitNsMin = this.prefersScenarios(context) ? denseNs : denseNs / 2;
       const prefersDense =
-        first === undefined ? isDenseTrial : this.#measureDenseDeficitNs(context) >= denseNs / 2;
+        first === undefined ? isDenseTrial : this.#measureDenseDeficitNs(context) >= deficitNsMin;
       const drawDense = (): Round | undefined =>
         hasOnlyScenarios ? undefined : this.#drawDenseRound(own, rounds, random);
       const round =

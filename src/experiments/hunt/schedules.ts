@@ -63,12 +63,14 @@ const WAIT_UNITS = 2;
 const SLOW_FAULT_LIMITS: ReadonlyMap<FaultEffect, number> = new Map([
   ['deletes-data', 1],
   ['changes-members', 3],
+  ['moves-leader', 3],
 ]);
 /** Log-uniform ranges, in units: faults that end before an election, and faults that span several. */
 const DURATION_UNITS = { min: 0.5, max: 4 };
 const GAP_UNITS = { min: 0.3, max: 2.5 };
-/** A schedule scales all its times by one of these factors. Rapid faults interrupt each recovery. */
-const TEMPOS = [1, 0.5, 0.3];
+/** A schedule scales its times by one of these factors. Rapid faults interrupt each recovery. */
+const RAPID_TEMPO = 0.3;
+const TEMPOS = [1, 0.5, RAPID_TEMPO];
 const LEADER_SHAPE_PROBABILITY = 0.4;
 const FOLLOW_UP_PROBABILITY = 0.4;
 const ON_WRITE_PROBABILITY = 0.3;
@@ -98,22 +100,27 @@ export function drawSchedule(
   // Faults that must not overlap wait for a settled cluster anyway.
   const tempo = given.faultsAtOnce > 1 ? random.pick(TEMPOS) : 1;
   const limits = { ...given, unitNs: tempo * given.unitNs };
-  const swarm = { ...limits, faults: drawKinds(limits.faults, round, random) };
+  const kinds = drawKinds(limits.faults, round, random);
+  // With a leader, the first lane causes elections, and the other lanes interrupt them.
+  const hasLeader = limits.faults.some((one) => one.hitsLeader);
   const lanes = Math.max(
     random.integer(1, limits.faultsAtOnce),
     random.integer(Math.min(2, limits.faultsAtOnce), limits.faultsAtOnce),
   );
   // More lanes have longer gaps, so that the cluster sometimes makes progress.
-  const drawGap = (): number =>
-    ((1 + lanes) / 2) * drawLogUniform(GAP_UNITS, random) * limits.unitNs;
+  const drawGap = (unitNs = limits.unitNs): number =>
+    ((1 + lanes) / 2) * drawLogUniform(GAP_UNITS, random) * unitNs;
   const faults: TrialFault[] = [];
   for (let lane = 0; lane < lanes; lane++) {
-    let atNs = FIRST_TRIAL_FAULT_NS + (lane * random.float() * drawGap()) / lanes;
+    const unitNs = hasLeader && lane > 0 ? RAPID_TEMPO * given.unitNs : limits.unitNs;
+    let atNs = FIRST_TRIAL_FAULT_NS + (lane * random.float() * drawGap(unitNs)) / lanes;
     while (atNs < limits.endNs) {
+      const swarm = { ...limits, unitNs, faults: kinds.filter((one) => !isUsedUp(one, faults)) };
+      if (swarm.faults.length === 0) break;
       const fault = drawFault(swarm, atNs, random);
       faults.push(fault);
       if (random.float() < FOLLOW_UP_PROBABILITY) faults.push(drawFollowUp(swarm, fault, random));
-      atNs += fault.durationNs + drawGap();
+      atNs += fault.durationNs + drawGap(unitNs);
     }
   }
   const custom = { ...limits, faults: limits.faults.filter(isCustom) };
@@ -219,6 +226,11 @@ function drawFollowUp(
   return { ...drawFault(limits, fromNs, random, 2 * LEADER_SHAPE_PROBABILITY), on };
 }
 
+function isUsedUp({ kind, effects }: DrawableFault, drawn: readonly TrialFault[]): boolean {
+  const count = drawn.filter((one) => one.kind === kind).length;
+  return effects.some((one) => count >= (SLOW_FAULT_LIMITS.get(one) ?? Infinity));
+}
+
 function findDrawable({ faults }: ScheduleLimits, fault: TrialFault): DrawableFault | undefined {
   return faults.find(({ kind, shape }) => kind === fault.kind && shape === fault.shape);
 }
@@ -253,12 +265,10 @@ export function fitToLimits(
     const active = fitted.filter((one) => one.atNs + one.durationNs > atNs);
     // A fault that waits for its trigger could overlap the next one.
     if (fault.on !== undefined && limits.faultsAtOnce === 1) continue;
-    const earlier = fitted.filter(({ kind }) => kind === fault.kind).length;
-    if (drawable?.effects.some((one) => earlier >= (SLOW_FAULT_LIMITS.get(one) ?? Infinity)))
-      continue;
+    if (drawable !== undefined && isUsedUp(drawable, fitted)) continue;
     if (drawable?.isBeforeLoad === true && fitted.some(({ shape }) => shape === fault.shape))
       continue;
-    const isTooShort = durationNs < (limits.faultDuration?.minNs ?? limits.unitNs / 4);
+    const isTooShort = durationNs < (limits.faultDuration?.minNs ?? limits.unitNs / 8);
     if (drawable === undefined || isTooShort || active.length >= limits.faultsAtOnce) continue;
     fitted.push({ ...fault, atNs, durationNs, waitNs: round(WAIT_UNITS * limits.unitNs) });
   }

@@ -118,9 +118,10 @@ export async function resolveSearchSpace(
   const spares = options.spares === undefined ? undefined : base.spares;
   const clusters = [...counts, ...(hasSingle ? [SINGLE_NODE] : [])].map((nodes) => {
     const system = { ...base, nodes };
-    const faults = PLANTED_STORES.has(defect ?? '')
-      ? []
-      : listDrawableFaults(system, nemesis, spares);
+    const all = PLANTED_STORES.has(defect ?? '') ? [] : listDrawableFaults(system, nemesis, spares);
+    // A node that is alone loses its quorum if a crash interrupts the addition of a second voter.
+    const mayGrow = nodes > SINGLE_NODE || (!hasSingle && nemesis !== undefined);
+    const faults = all.filter(({ effects }) => mayGrow || !effects.includes('changes-members'));
     return { nodes, faults, delayKind: findDelayKind(system, faults, nemesis) };
   });
   const size = base.clusterKind.startsNodes ? { nodes: String(clusters[0]?.nodes) } : {};

@@ -26,10 +26,10 @@ export const HUNT_SCENARIOS: readonly HuntScenario[] = [
   leaderSuccession,
   diskErrors,
   returningLeader,
+  lateMessages,
   crashPoints,
   interruptedElection,
   storm,
-  lateMessages,
   restartAll,
   outdatedMinority,
 ];

@@ -3,7 +3,8 @@ import { isPartition } from '../schedules.ts';
 import { findMissingLeaderCuts, hasCutOffTwoLeaders, type HuntScenario } from './scenario.ts';
 
 const CUTS_PER_CHAIN = 6;
-const CHAINS = 3;
+/** The delay of all links in each chain. With a delay, a new leader lacks the last commits for longer. */
+const DELAY_SHARES = [0, 0.05, 0.05];
 /** A cut starts this long before the previous one heals, so that the two leaders never meet. */
 const OVERLAP_NS = 30 * MILLISECOND;
 
@@ -17,13 +18,16 @@ export const returningLeader: HuntScenario = {
   findMissingMeans: findMissingLeaderCuts,
   draw(schedule) {
     const cut = schedule.find([isPartition], 'leader-minority', 'leader');
-    for (let chain = 0; chain < CHAINS && schedule.hasTime(); chain++) {
+    for (const share of DELAY_SHARES) {
+      if (!schedule.hasTime()) break;
+      const startNs = schedule.atNs;
       for (let i = 0; i < CUTS_PER_CHAIN; i++) {
         // In a longer cut, the successor's log would outgrow that of the deposed leader.
-        const durationNs = schedule.drawFailovers(1.2, 2);
+        const durationNs = schedule.drawFailovers(1.2 + 8 * share, 2 + 8 * share);
         schedule.addAlongside(cut, durationNs + OVERLAP_NS);
         schedule.atNs += durationNs;
       }
+      schedule.delayAllLinks(schedule.vary(share, ...DELAY_SHARES), startNs);
       schedule.atNs += schedule.drawFailovers(3, 4);
     }
     return schedule.faults;
