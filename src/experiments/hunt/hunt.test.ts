@@ -403,3 +403,19 @@ test('a dense trial requires the evidence of kills, partitions and at most one o
     expect(kinds.difference(new Set(['kill', 'partition'])).size).toBeLessThan(2);
   }
 });
+
+test('a trial with a single node changes no members', async () => {
+  const { clusters } = await spaceOf({ target: 'etcd' });
+  const growing = clusters.filter(({ faults }) => faults.some(({ kind }) => kind === 'membership'));
+  expect(clusters.map(({ nodes }) => nodes)).toContain(1);
+  expect(new Set(growing.map(({ nodes }) => nodes))).toEqual(new Set([3, 5]));
+});
+
+test('the summary of a hunt without findings fits the screen, and a tall one shows all of it', async () => {
+  const result = await hunt([0, 5]);
+  const show = (rows: number) =>
+    describeHuntResult(result, Object.assign(createDiscardingStream({ columns: 80 }), { rows }));
+  expect(show(24).trim().split('\n').length).toBeLessThanOrEqual(20);
+  expect(show(24)).toMatch(/goal not reached[^]*and \d+ more[^]*faults not tried/);
+  expect(show(60)).not.toMatch(/\bmore\b/);
+});

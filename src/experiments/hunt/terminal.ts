@@ -32,6 +32,10 @@ import { countInjectedFaults } from './coverage.ts';
 
 const PROGRESS_BAR_COLUMNS = 24;
 const REDRAW_INTERVAL_MS = 1_000;
+const DEFAULT_SCREEN_ROWS = 24;
+/** An empty line, the path of the page, the exit code and the shell's prompt follow the summary. */
+const FOOTER_ROWS = 4;
+const LIST_ITEMS_MAX = 12;
 
 const listDistinct = (names: readonly (string | number)[], separator = ', '): string =>
   [...new Set(names)].join(separator);
@@ -126,7 +130,17 @@ export class HuntProgressView implements HuntObserver, Disposable {
   }
 }
 
+/** Without findings, the lists are shortened until the summary fits the screen. The page has them in full. */
 export function describeHuntResult(result: HuntResult, stream: OutputStream): string {
+  let text = formatSummary(result, stream, Infinity);
+  if (stream.isTTY !== true || result.findings.length > 0) return text;
+  const rowsMax = (stream.rows || DEFAULT_SCREEN_ROWS) - FOOTER_ROWS;
+  for (let items = LIST_ITEMS_MAX; items > 0 && text.trim().split('\n').length > rowsMax; items--)
+    text = formatSummary(result, stream, items);
+  return text;
+}
+
+function formatSummary(result: HuntResult, stream: OutputStream, itemsMax: number): string {
   const { trials, searchNs, failoverNs, findings, warning, lastProblem, exit } = result;
   const wrap = (blocks: readonly Block[]): string =>
     formatForTerminal(formatBlocksAsText(blocks), stream);
@@ -134,7 +148,7 @@ export function describeHuntResult(result: HuntResult, stream: OutputStream): st
   const lines = [
     '',
     `${describeTrialCounts(trials)} in ${formatSeconds(searchNs)}${failover}`,
-    buildCoverageNotes(result),
+    buildCoverageNotes(result, itemsMax),
     ...(warning === null
       ? []
       : [warning, '  this is no finding, because the target does not declare the Raft protocol']),
@@ -151,7 +165,7 @@ export function describeHuntResult(result: HuntResult, stream: OutputStream): st
     const blocks = findings.map((one) => `${wrap(describeFinding(one))}  replay  ${one.command}\n`);
     return wrap(lines) + blocks.join('');
   }
-  lines.push(buildTestedNotes(result), '', headlineWithoutFinding(result));
+  lines.push(buildTestedNotes(result, itemsMax), '', headlineWithoutFinding(result));
   if (lastProblem !== null && exit !== EXIT.pass) {
     lines.push(`  last problem: ${lastProblem.why}`);
     if (lastProblem.directory !== null) lines.push(`  run: ${lastProblem.directory}`);

@@ -65,12 +65,21 @@ export function describeInjectedFaults(trials: readonly Pick<LoggedTrial, 'fault
   return Array.from(kinds, (kind) => `${count(kind)} × ${kind}`).join(', ') || 'no faults';
 }
 
+function joinNames(names: readonly string[], itemsMax: number): string {
+  const rest = names.length - itemsMax;
+  return rest > 1 ? `${names.slice(0, itemsMax).join(', ')} and ${rest} more` : names.join(', ');
+}
+
 /** Lists the workloads and faults of the passed trials, after the faults of all trials if those differ. */
-export function buildCoverageNotes({ trials, trialLog, workloads, faults }: HuntResult): Block {
+export function buildCoverageNotes(
+  { trials, trialLog, workloads, faults }: HuntResult,
+  itemsMax: number = Infinity,
+): Block {
   const listCounts = (counts: HuntResult['faults']): string =>
-    Object.entries(counts)
-      .map(([name, count]) => `${name} ${count}`)
-      .join(', ') || 'none';
+    joinNames(
+      Object.entries(counts).map(([name, count]) => `${name} ${count}`),
+      itemsMax,
+    ) || 'none';
   const haveAllPassed = trials.passed > 0 && trials.failed + trials.inconclusive === 0;
   const notes: Note[] = haveAllPassed ? [] : [['all trials', describeInjectedFaults(trialLog)]];
   if (trials.passed > 0)
@@ -79,10 +88,17 @@ export function buildCoverageNotes({ trials, trialLog, workloads, faults }: Hunt
 }
 
 /** Groups the faults that the same step would enable, such as `disk, loss: pass --cluster docker`. */
-export function describeUntestedFaults(faults: readonly UntestedFault[]): readonly string[] {
+export function describeUntestedFaults(
+  faults: readonly UntestedFault[],
+  itemsMax: number = Infinity,
+): readonly string[] {
   return Array.from(
     Map.groupBy(faults, ({ remedy }) => remedy),
-    ([remedy, own]) => `${own.map(({ kind }) => kind).join(', ')}: ${remedy}`,
+    ([remedy, own]) =>
+      `${joinNames(
+        own.map(({ kind }) => kind),
+        itemsMax,
+      )}: ${remedy}`,
   );
 }
 
@@ -94,8 +110,12 @@ function explainMissedGoal({ trials, obstacle, wasInterrupted }: ScenarioCoverag
     : 'tried, but no passed trial reached the goal';
 }
 
-/** Lists the scenarios that reached their goal, the audits, and everything that was not tested. */
-export function buildTestedNotes(result: HuntResult): Block {
+/**
+ * Lists the scenarios that reached their goal, the audits, and everything that was not tested.
+ *
+ * @param itemsMax - shortens each list of names, and the statements of each label
+ */
+export function buildTestedNotes(result: HuntResult, itemsMax: number = Infinity): Block {
   const { scenarios, audits, untestedFaults, untestedWorkloads = [], trials, storage } = result;
   if (scenarios === undefined || audits === undefined) return undefined;
   const reached = scenarios.filter((one) => one.reached > 0);
@@ -106,11 +126,18 @@ export function buildTestedNotes(result: HuntResult): Block {
   const { changedLeader, restarted, omitted } = audits;
   const rows: Readonly<Record<string, readonly string[]>> = {
     'goal reached': [
-      reached.map((one) => `${one.name} ${one.reached}`).join(', ') || 'no scenario',
+      joinNames(
+        reached.map((one) => `${one.name} ${one.reached}`),
+        itemsMax,
+      ) || 'no scenario',
     ],
     'goal not reached': Array.from(
       missed,
-      ([why, own]) => `${own.map(({ name }) => name).join(', ')}: ${why}`,
+      ([why, own]) =>
+        `${joinNames(
+          own.map(({ name }) => name),
+          itemsMax,
+        )}: ${why}`,
     ),
     audits: [
       `${changedLeader} of ${plural(trials.passed, 'passed trial')} read under other leaders, and ${restarted} after a restart`,
@@ -120,11 +147,15 @@ export function buildTestedNotes(result: HuntResult): Block {
       ? [describeSiteCoverage(storage), ...describeUnobservedFiles(storage.unobservedFiles)]
       : [],
     'not tested':
-      untestedWorkloads.length === 0 ? [] : [`workloads ${untestedWorkloads.join(', ')}`],
-    'faults not tried': describeUntestedFaults(untestedFaults ?? []),
+      untestedWorkloads.length === 0 ? [] : [`workloads ${joinNames(untestedWorkloads, itemsMax)}`],
+    'faults not tried': describeUntestedFaults(untestedFaults ?? [], itemsMax),
   };
+  const shorten = (others: readonly string[]): readonly string[] =>
+    others.length < itemsMax
+      ? others
+      : [...others.slice(0, itemsMax - 1), 'and more: see the page'];
   const notes = Object.entries(rows).flatMap(([label, [first, ...others]]): Note[] =>
-    first === undefined ? [] : [[label, first, ...others]],
+    first === undefined ? [] : [[label, first, ...shorten(others)]],
   );
   return { type: 'notes', notes, labelWidth: 18 };
 }

@@ -4,6 +4,7 @@ import { styleText } from 'node:util';
 export type OutputStream = NodeJS.WritableStream & {
   readonly isTTY?: boolean;
   readonly columns?: number;
+  readonly rows?: number;
 };
 
 const COLOURS_BY_LINE_PATTERN: readonly (readonly [RegExp, Parameters<typeof styleText>[0]])[] = [
