@@ -11,6 +11,8 @@ import type { Trap } from './protocol.ts';
 const RARITY_FACTOR = 10;
 /** Rare sites are many, so some faults skip them. A random kill tests the others, but no error does. */
 const FREQUENT_FIRST_PROBABILITY = { crash: 0.2, error: 0.6 };
+/** This many errors hit the frequent sites first. A compaction often removes a torn write before a recovery reads it. */
+const FIRST_FREQUENT_ERRORS = { shortWrite: 3, other: 1 };
 const WAIT_MS = {
   rename: 5_000,
   rare: 1_500,
@@ -51,6 +53,7 @@ export class SiteChooser {
   /** The renames for which a crash of several nodes has waited. */
   readonly #awaitedRenames = new Set<string>();
   #hasHit = false;
+  #errors = 0;
 
   listStages(request: SiteFaultRequest, sites: readonly SiteUsage[]): readonly TrapStage[] {
     const { action, point, random, isInRecovery = false } = request;
@@ -79,6 +82,10 @@ export class SiteChooser {
     }
     const countMax = Math.max(0, ...sites.map(({ count }) => count));
     const frequent = listPoints(sites.filter(({ count }) => count * RARITY_FACTOR > countMax));
+    if (error !== undefined && this.#takeFrequentTurn(request)) {
+      const others = listPoints(sites).filter((one) => !frequent.includes(one));
+      return [stage(WAIT_MS.untested, others), stage(WAIT_MS.untested, tested), fallback];
+    }
     const testedRare = tested.filter((one) => !frequent.includes(one));
     const rare = stage(WAIT_MS.rare, [...frequent, ...tested], testedRare);
     const untested = stage(WAIT_MS.untested, tested, frequent);
@@ -86,6 +93,14 @@ export class SiteChooser {
       random.float() < FREQUENT_FIRST_PROBABILITY[error === undefined ? 'crash' : 'error'];
     const rename = this.#chooseRenameStage(request, sites);
     return [...rename, ...(skipsRare ? [] : [rare]), untested, fallback];
+  }
+
+  /** A run that continues the work of earlier runs has no such turns. */
+  #takeFrequentTurn({ action, tested = [] }: SiteFaultRequest): boolean {
+    if (tested.length > 0) this.#errors = Infinity;
+    return (
+      this.#errors++ < FIRST_FREQUENT_ERRORS[action === 'short-write' ? 'shortWrite' : 'other']
+    );
   }
 
   /**

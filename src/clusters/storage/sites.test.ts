@@ -115,3 +115,25 @@ test('the first fault avoids the files that a syncing store never syncs', () => 
   chooser.recordStage(defined(untested, 'no stage'), hit);
   expect(listStages().at(-2)?.trap.skipped).toEqual(['before sync wal after write']);
 });
+
+test.each([
+  ['short-write', [], 3],
+  ['io-error', [], 1],
+  ['short-write', ['before write wal'], 0],
+] as const)(
+  '%s after the tested points %j first takes %i frequent sites',
+  (action, tested, count) => {
+    const sites = [
+      { site: 'write wal', count: 900, isOrdinary: true },
+      { site: 'write snap', count: 2, isOrdinary: true },
+    ];
+    const chooser = new SiteChooser();
+    const random = { ...makeRandom(1), float: () => 0.9 };
+    const request = { nodes: [nodeId('n1')], action, tested, random, signal: AbortSignal.abort() };
+    const skipped = Array.from(
+      { length: 5 },
+      () => chooser.listStages(request, sites)[0]?.trap.skipped[0],
+    );
+    expect(skipped).toEqual(skipped.map((_, i) => `before write ${i < count ? 'snap' : 'wal'}`));
+  },
+);

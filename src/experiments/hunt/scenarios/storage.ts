@@ -100,8 +100,8 @@ export const diskErrors: HuntScenario = {
   findMissingMeans: requireFault(isSiteError, 'disk errors'),
   draw: (schedule) =>
     addFaults(schedule, isSiteError, {
-      shapes: ['short-write', 'io-error', 'short-write', 'io-error', 'no-space'],
-      count: 5,
+      shapes: ['short-write', 'io-error', 'short-write', 'short-write', 'no-space', 'io-error'],
+      count: 6,
     }),
   hasReachedGoal: hasHitSite,
 };
