@@ -99,6 +99,20 @@ test('an audit reports a store that elects no other leader, and still restarts i
   expect(gateFailures).toEqual([]);
 });
 
+test('an audit changes the leader although an election of the run was too slow', async () => {
+  const plan = [1, 4].map((at) => ({
+    ...planFault('partition:leader', at, 1),
+    untilFailover: true,
+  }));
+  const { audit, faults } = await runOnFakeStore(plan, (store, clock) => {
+    const get = () => clock.now() > 3.5 * SECOND && clock.now() < 30 * SECOND;
+    Object.defineProperty(store, 'blocksElections', { get });
+    return { audit: FULL_AUDIT, workload: rwRegister, durationNs: 35 * SECOND };
+  });
+  expect(faults.slice(0, 2).map(({ election }) => election !== null)).toEqual([true, false]);
+  expect(audit?.omitted).toEqual([]);
+});
+
 test('a run proves nothing if some keys become unreadable, or one leader serves no read', async () => {
   const damaged = { type: 'fail', error: 'checksum mismatch' } as const;
   const flaws: readonly Flaw[] = [

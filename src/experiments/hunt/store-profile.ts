@@ -11,6 +11,8 @@ const FAILOVER_TIMEOUT = { failovers: 10, leastNs: 5 * SECOND, withoutFailoverNs
 const CLIENT_TIMEOUT = { latencies: 10, leastNs: 400 * MILLISECOND, mostNs: 5 * SECOND };
 /** The assumed failover time of a store for which Gong has no measurement. */
 const UNKNOWN_FAILOVER_NS = 2 * SECOND;
+/** The few elections of a calibration may all be quick, so their time is raised towards the mean election timeout. */
+const LUCKY_FAILOVERS = { declaredShare: 0.75, factorMax: 1.3 };
 
 /** What the trials so far have shown about the speed of a store. */
 export class StoreProfile {
@@ -29,9 +31,12 @@ export class StoreProfile {
     this.#declaredFailoverNs = declaredFailoverNs;
   }
 
-  /** The measured failover time, or else the declared one. */
+  /** The failover time by which faults are planned. */
   get expectedFailoverNs(): number | undefined {
-    return this.failoverNs ?? this.#declaredFailoverNs;
+    const [measuredNs, declaredNs] = [this.failoverNs, this.#declaredFailoverNs];
+    if (measuredNs === undefined || declaredNs === undefined) return measuredNs ?? declaredNs;
+    const { declaredShare, factorMax } = LUCKY_FAILOVERS;
+    return Math.max(measuredNs, Math.min(factorMax * measuredNs, declaredShare * declaredNs));
   }
 
   learn(

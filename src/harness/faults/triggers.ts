@@ -68,8 +68,10 @@ export class FaultTriggers {
       candidate = reported ?? findCandidate(observer) ?? candidate;
       return candidate !== undefined && hasVoter(observer, candidate);
     };
-    const wasSeen = await observer.waitUntil(hasVote, withinNs, signal, VOTE_POLL_NS);
-    return wasSeen ? candidate : undefined;
+    // The probes may miss the votes. A longer wait would then only delay the fault.
+    const isDecided = watchProbes('election', observer);
+    await observer.waitUntil(() => hasVote() || isDecided(), withinNs, signal, VOTE_POLL_NS);
+    return hasVote() ? candidate : undefined;
   }
 }
 
