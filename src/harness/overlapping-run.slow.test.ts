@@ -324,7 +324,7 @@ test('an overloaded store recovers although it commits many entries within each 
   const { findings, history } = await runOverloadedStore((nowNs) => ({
     commitIndex: Math.floor((400 * nowNs) / SECOND),
   }));
-  const late = history.filter(({ time = 0 }) => time > 15 * SECOND && time < 30 * SECOND);
+  const late = history.filter(({ time }) => time > 15 * SECOND && time < 30 * SECOND);
   expect(late.filter(({ type }) => type === 'ok').length).toBeGreaterThan(10);
   expect(findings).toEqual([]);
 });

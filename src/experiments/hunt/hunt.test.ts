@@ -409,6 +409,9 @@ test('a trial with a single node changes no members', async () => {
   const growing = clusters.filter(({ faults }) => faults.some(({ kind }) => kind === 'membership'));
   expect(clusters.map(({ nodes }) => nodes)).toContain(1);
   expect(new Set(growing.map(({ nodes }) => nodes))).toEqual(new Set([3, 5]));
+  const space = await spaceOf({ target: 'etcd', nodes: '1' });
+  const plan = describeHuntPlan({ space, seed: '1', budgetNs: SECOND, jobs: { min: 1, max: 1 } });
+  expect(plan).toMatch(/omitted .*membership.*: name in --nemesis/);
 });
 
 test('the summary of a hunt without findings fits the screen, and a tall one shows all of it', async () => {

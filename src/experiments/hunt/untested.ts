@@ -69,6 +69,8 @@ function listEnablingSteps(
   const selection = named !== undefined ? ['name in --nemesis'] : isSurvived ? [] : [byDeclaration];
   if (capabilities.has(requires)) {
     const obstacle = findObstacle(base, kind);
+    // A single node changes its members only by name.
+    if (obstacle === undefined && selection.length === 0) return ['name in --nemesis'];
     return obstacle === undefined ? selection : isSurvived ? [obstacle] : undefined;
   }
   if (clusterKind.capabilities.has(requires)) {

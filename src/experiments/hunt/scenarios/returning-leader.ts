@@ -5,6 +5,8 @@ import { findMissingLeaderCuts, hasCutOffTwoLeaders, type HuntScenario } from '.
 const CUTS_PER_CHAIN = 6;
 /** The delay of all links in each chain. With a delay, a new leader lacks the last commits for longer. */
 const DELAY_SHARES = [0, 0.05, 0.05];
+/** An election and the first commits take about four round trips. */
+const DELAYS_PER_TAKEOVER = 8;
 /** A cut starts this long before the previous one heals, so that the two leaders never meet. */
 const OVERLAP_NS = 30 * MILLISECOND;
 
@@ -23,7 +25,8 @@ export const returningLeader: HuntScenario = {
       const startNs = schedule.atNs;
       for (let i = 0; i < CUTS_PER_CHAIN; i++) {
         // In a longer cut, the successor's log would outgrow that of the deposed leader.
-        const durationNs = schedule.drawFailovers(1.2 + 8 * share, 2 + 8 * share);
+        const extra = DELAYS_PER_TAKEOVER * share;
+        const durationNs = schedule.drawFailovers(1.2 + extra, 2 + extra);
         schedule.addAlongside(cut, durationNs + OVERLAP_NS);
         schedule.atNs += durationNs;
       }
