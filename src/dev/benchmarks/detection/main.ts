@@ -120,7 +120,9 @@ for (const suite of DETECTION_SUITES) {
   if (report(suite, bugs, seeds) < suite.foundMin && isWhole) process.exitCode = 1;
 }
 if (values.shrink) {
-  const counts = journal.detections.flatMap(({ found }) => found?.failedReplays ?? []);
+  const counts = journal.detections.flatMap(({ found }) =>
+    found ? (found.failedReplays ?? 0) : [],
+  );
   const reliable = counts.filter((count) => count >= RELIABLE_REPLAYS.failuresMin).length;
   process.stdout.write(`${reliable} of ${counts.length} shrunk replays are reliable\n`);
   if (reliable < RELIABLE_REPLAYS.shareMin * Math.max(1, counts.length)) process.exitCode = 1;
