@@ -93,8 +93,7 @@ async function runCommand(bug: PublishedBug, release: string, seed: string): Pro
 /** One hunt serves all bugs of its release. */
 async function hunt(release: string, sought: readonly PublishedBug[], seed: string): Promise<void> {
   if (sought.every((bug) => journal.find({ suite: 'hunt', bug: bug.id, seed }))) return;
-  const flags = ['--target', release, '--budget', HUNT_BUDGET, '--no-shrink'];
-  if (sought.length > 1) flags.push('--keep-going');
+  const flags = ['--target', release, '--budget', HUNT_BUDGET, '--no-shrink', '--keep-going'];
   flags.push('--seed', seed, '--results-dir', resultsDir);
   const { findings } = await runHunt(GONG_PROGRAM, flags, { id, env: {} });
   for (const { name, foundNs, directory } of findings) {

@@ -46,7 +46,7 @@ export function formatPage(measurements: Measurements): string {
   const blocks = [
     '# Published bugs',
     '`npm run bench:detection -- published` measures and writes this page. The times are medians of the whole command on two shared\n' +
-      `cores. A hunt has no option but the release, \`--budget ${HUNT_BUDGET}\`, and \`--keep-going\` for a release with several bugs.\n` +
+      `cores. A hunt has no option but the release, \`--budget ${HUNT_BUDGET}\`, and \`--keep-going\`, because an old release has several bugs.\n` +
       'A result counts only if its summary shows the reported symptom.',
     formatMarkdownTable([
       ['Report', 'Bug', 'Release', 'Command', 'Hunt', 'Fixed release'],
