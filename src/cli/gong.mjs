@@ -17,16 +17,12 @@ const BUG = 70;
 const USAGE = 64;
 
 const entryPoint = fileURLToPath(import.meta.url);
-// A clone runs its sources, so it never runs an outdated build. An installed package runs the
-// bundle, because Node does not load TypeScript inside node_modules.
+// An installed package always runs the bundle, because Node does not load TypeScript inside
+// node_modules.
 const isClone =
   fs.existsSync(new URL('./main.ts', import.meta.url)) &&
   !/[/\\]node_modules[/\\]/.test(entryPoint);
-// The bundle starts twice as fast, so CI requests it in a clone too.
-const runsSources = isClone && process.env['GONG_USE_DIST'] !== '1';
-const isCheck = process.argv[2] === 'check';
-const source = isCheck ? './check/main.ts' : './main.ts';
-const program = new URL(runsSources ? source : '../../dist/main.js', import.meta.url);
+const bundle = new URL('../../dist/main.js', import.meta.url);
 
 const major = Number.parseInt(process.versions.node, 10);
 const pinned = major >= PINNED_MAJOR ? undefined : await providePinned().catch(cannotLoad);
@@ -34,14 +30,29 @@ if (pinned !== undefined) {
   await runPinned(pinned);
 } else {
   const { directory } = enableCompileCache();
-  const isScript = !runsSources && isCheck;
   // Node exits with 1 when a module fails to load, but exit code 1 means "violation".
-  await (isScript ? runCheckScript(directory) : import(program.href)).catch(cannotLoad);
+  await runProgram(directory).catch(cannotLoad);
+}
+
+/** @param {string | undefined} cacheDirectory */
+async function runProgram(cacheDirectory) {
+  const isCheck = process.argv[2] === 'check';
+  if (isClone && !(await prefersBundle()))
+    await import(new URL(isCheck ? './check/main.ts' : './main.ts', import.meta.url).href);
+  else await (isCheck ? runCheckScript(cacheDirectory) : import(bundle.href));
+}
+
+/** The bundle starts twice as fast as the sources, so a clone runs it unless it is outdated. */
+async function prefersBundle() {
+  const choice = process.env['GONG_USE_DIST'];
+  if (choice === '0' || choice === '1') return choice === '1';
+  const { isBundleCurrent } = await import('./runtime/bundle-stamp.mjs');
+  return isBundleCurrent(fileURLToPath(new URL('../..', import.meta.url)));
 }
 
 /** @param {NodeJS.ErrnoException} error */
 function cannotLoad(error) {
-  if (!isClone && !fs.existsSync(program)) {
+  if (!isClone && !fs.existsSync(bundle)) {
     fail(USAGE, {
       code: 'GONG-E002',
       what: 'this installation of Gong was never built',
@@ -100,7 +111,7 @@ function enableCompileCache() {
  * @param {string | undefined} cacheDirectory
  */
 async function runCheckScript(cacheDirectory) {
-  const url = new URL('check-script.js', program);
+  const url = new URL('check-script.js', bundle);
   const source = fs.readFileSync(url, 'latin1');
   // SAFETY: V8 compares only the length of the source, so the file name contains its hash.
   const name = `check-${source.slice(3, source.indexOf('\n'))}-${process.version}-${process.arch}`;

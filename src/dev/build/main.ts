@@ -1,8 +1,9 @@
 // Builds the published package in dist/: npm run build
 import { execFileSync } from 'node:child_process';
-import { globSync, rmSync } from 'node:fs';
+import { globSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import packageJson from '../../../package.json' with { type: 'json' };
+import { STAMP_FILE, stampSources } from '../../cli/runtime/bundle-stamp.mjs';
 import { gitRevision } from '../../results/manifest.ts';
 import { bundlePackage } from './bundle-package.ts';
 import { writeDependencyBundle, type BundledDependency } from './built-in.ts';
@@ -36,6 +37,8 @@ const BUNDLED_DEPENDENCIES: readonly BundledDependency[] = [
   },
 ];
 
+// A file that changes during the build must make the bundle outdated.
+const stamp = stampSources(REPO_ROOT);
 rmSync(DIST_DIR, { recursive: true, force: true });
 await Promise.all([
   bundlePackage({
@@ -49,6 +52,7 @@ await Promise.all([
 const project = path.join(import.meta.dirname, 'tsconfig.json');
 execFileSync(process.execPath, [TSC, '--project', project], { stdio: 'inherit' });
 removeUnusedDeclarations();
+writeFileSync(path.join(REPO_ROOT, STAMP_FILE), stamp);
 
 /** The compiler declares every module that the entry points load, but their types need only a few. */
 function removeUnusedDeclarations(): void {

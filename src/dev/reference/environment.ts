@@ -26,7 +26,8 @@ export const ENVIRONMENT_VARIABLES: readonly EnvironmentVariables[] = [
   },
   {
     names: ['GONG_USE_DIST'],
-    about: 'With `1`, a clone of Gong runs its bundle instead of its sources',
+    about:
+      'A clone of Gong runs its bundle with `1` and its sources with `0` (default: the bundle, unless it is outdated)',
   },
   {
     names: ['PGPASSWORD'],
