@@ -31,7 +31,7 @@ jobs:
         with: { node-version: 24, cache: npm }
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends etcd-server iproute2 iptables
       - run: npm ci
-      # Ubuntu 24.04 forbids the user namespaces of --cluster netns.
+      # Since 24.04, Ubuntu forbids the user namespaces of --cluster netns.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: node src/cli/gong.mjs target fetch ${SYSTEMS//,/ } etcd@3.4 etcd@3.5
       # The runner's image has Docker, Compose, Python and Chromium. Tests that need root or the

@@ -79,6 +79,12 @@ export async function loadImage(
   if (why !== undefined) throw new Error(`Docker rejected image ${tag}: ${why}`);
 }
 
+/** API 1.48 deprecates `error` in favour of `errorDetail`. */
+interface ProgressMessage {
+  readonly error?: string;
+  readonly errorDetail?: { readonly message?: string };
+}
+
 /**
  * Streams a tar archive to the engine and returns its error message, if any. The engine sends
  * status 200 before it reads the archive, so errors appear only in the response body.
@@ -91,8 +97,11 @@ export async function streamTarToEngine(
   try {
     const response = await text(await send(tar));
     const lines = response.split('\n').filter((line) => line.startsWith('{'));
-    const messages = lines.map((line): { readonly error?: string } => JSON.parse(line));
-    return messages.find(({ error }) => error !== undefined)?.error?.trim();
+    const errors = lines.flatMap((line) => {
+      const { error, errorDetail }: ProgressMessage = JSON.parse(line);
+      return errorDetail?.message ?? error ?? [];
+    });
+    return errors[0]?.trim();
   } finally {
     // The engine may not have read the whole archive.
     tar.destroy();
