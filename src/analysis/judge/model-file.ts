@@ -55,9 +55,12 @@ export async function loadCheckFile(
   if (workload === undefined || !('model' in workload || 'invariants' in workload))
     return { model: toModel(modelPath, loaded['model'] ?? loaded['default'], watch) };
   const rules = readInvariantRules(modelPath, workload);
-  if (typeof rules === 'string') throw invalidModelError(modelPath, rules);
+  if (typeof rules === 'string') throw invalidRulesError(modelPath, rules);
   const exported: unknown = Reflect.get(workload, 'model');
-  if (exported === undefined && rules.invariants.size > 0) return { rules };
+  if (exported === undefined) {
+    if (rules.invariants.size > 0) return { rules };
+    throw invalidRulesError(modelPath, 'the workload has neither a model nor an invariant');
+  }
   const model = toWorkloadModel(modelPath, exported, watch);
   return rules.invariants.size > 0 ? { model, rules } : { model };
 }
@@ -143,6 +146,15 @@ function modelLoadError(modelPath: string, why: string, cause?: unknown): UserEr
     why,
     fix: 'pass a file that exports a model; see checker/README.md',
     cause,
+  });
+}
+
+function invalidRulesError(workloadPath: string, why: string): UserError {
+  return usageError({
+    code: 'GONG-E266',
+    what: `${workloadPath} does not export a valid workload`,
+    why,
+    fix: 'correct the workload; see docs/guides/services.md',
   });
 }
 

@@ -291,7 +291,7 @@ function requireLaunchableTarget(
       why: 'the target has no launch function',
       fix:
         target.container === undefined
-          ? 'test a running cluster with --endpoints URL,…, pass --start COMMAND, or add launch to the target'
+          ? `test a running cluster with --endpoints URL,…${isUserTarget ? ', pass --start COMMAND, or add launch to the target' : ''}`
           : 'pass --cluster docker',
     });
   }

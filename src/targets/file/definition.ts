@@ -16,11 +16,12 @@ import { MILLISECOND } from '../../lib/duration.ts';
 const SEE_DOCS_HINT = 'see docs/guides/own-store.md';
 
 export function invalidPropertyError(file: string, member: string, why: string): UserError {
+  const hint = /^uses\b/.test(member) ? 'see docs/guides/services.md' : SEE_DOCS_HINT;
   return usageError({
     code: 'GONG-E143',
     what: `${file}: target.${member} ${why}`,
     why: 'Gong cannot use the target without a valid value',
-    fix: `correct the member in the target file; ${SEE_DOCS_HINT}`,
+    fix: `correct the member in the target file; ${hint}`,
   });
 }
 

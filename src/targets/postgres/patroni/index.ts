@@ -61,7 +61,8 @@ function failoverWeaknesses(
 
 /** Creates the Patroni target. Each node runs PostgreSQL, Patroni and an etcd member. */
 export function makePatroniTarget(): Target {
-  const target = makeSqlTarget({
+  // A service cannot name Patroni in `uses`, because its URL would not follow a failover.
+  const { asServer: _, ...target } = makeSqlTarget({
     ...PG_COMPATIBLE_SYSTEM_BASE,
     name: 'patroni',
     portDefault: 5432,
