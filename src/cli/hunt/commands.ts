@@ -31,7 +31,7 @@ export function addHuntCommand({ program, runTrial, setExit }: CommandContext): 
     keyOps: 'number of operations on a key before a new key replaces it (default: 20 or 200)',
     failoverTimeout:
       'how long a fault or the audit waits for a new leader (default: 10 failover times, at least 5s)',
-    audit: 'end each trial with an audit (default)',
+    audit: 'end each trial with an audit (default: some trials)',
     auditFaults: 'comma-separated faults that the audit may inject (default: those of --nemesis)',
     progressTimeout:
       'how long a healthy majority may complete no read or no write (default: 15 failover times, at least 10s; 30s while that time is unknown)',

@@ -69,6 +69,7 @@ export const powerFailures: Scenario = {
     'without root or Docker, durable stores lose no acknowledged write in 50 power failures, and ' +
     'the same stores without fsync are caught in five of five runs',
   needs: ['seccomp'],
+  isLengthy: true,
   async run({ isShort, id, log, has }) {
     await using directory = await createTempDirectory();
     const cwd = directory.path;
