@@ -146,7 +146,7 @@ export const clockHunts: Scenario = {
         });
         continue;
       }
-      if (name === 'etcd') await run('target fetch etcd@3.5', 0);
+      if (name === 'etcd') await gong(['target', 'fetch', 'etcd@3.5'], { id, exit: 0 });
       const target = name === 'etcd' ? `etcd@3.5 ${FAST_ETCD}` : name;
       const faults = '--nemesis clock,partition,pause,power --faults-at-once 2';
       const soak = `run --target ${target} --nodes 3 --workload register,lock ${faults} --rate 200/s --concurrency 30 --duration ${length}`;
