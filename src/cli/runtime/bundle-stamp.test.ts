@@ -7,7 +7,7 @@ import { isBundleCurrent, STAMP_FILE, stampSources } from './bundle-stamp.mjs';
 function buildClone() {
   const root = mkdtempSync(path.join(tmpdir(), 'gong-stamp-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const write = (name, text) => {
+  const write = (name: string, text: string) => {
     mkdirSync(path.dirname(path.join(root, name)), { recursive: true });
     writeFileSync(path.join(root, name), text);
   };
