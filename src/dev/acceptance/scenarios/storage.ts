@@ -231,8 +231,10 @@ export const storageHunts: Scenario = {
         log(
           `  ${one.name} after ${Math.round(one.foundNs / 1e9)} s; ${one.place?.[0]}: ${one.directory}`,
         );
-      // The second line lists the last file operations of the victim.
-      const isAtRename = /rename dump[.\d]*\.tmp$/.test(findings[0]?.place?.[1] ?? '');
+      // The second line lists the last file operations of the victim. A timer may write the
+      // journal's metadata between the rename and the trimming of the journal.
+      const atRename = /rename dump[.\d]*\.tmp(, \w+ journal\.meta\.tmp)*$/;
+      const isAtRename = atRename.test(findings[0]?.place?.[1] ?? '');
       must(name !== 'pysyncobj' || isAtRename, 'the finding is not the loss at the rename');
     }
   },
