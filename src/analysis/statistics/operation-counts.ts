@@ -42,11 +42,30 @@ export function describeCounts(counts: OperationCounts): string {
 }
 
 const LISTED_ERROR_KINDS_MAX = 3;
+const SOCKET_ERRORS: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'a node refused the connection',
+  ECONNRESET: 'a node reset the connection',
+};
+
+/**
+ * Describes the errors of one kind, and rewords those of sockets.
+ *
+ * @param hasRestart - whether a fault of the run restarted a node, which explains such errors
+ */
+export function describeErrorCount(
+  { count, kind }: OperationCounts['errorKinds'][number],
+  hasRestart = false,
+): string {
+  const [, code = ''] = /^(?:connect|read|write) (E[A-Z]+)\b/.exec(kind) ?? [];
+  const sentence = SOCKET_ERRORS[code];
+  if (sentence === undefined) return `${count} × ${kind}`;
+  return `${count} × ${sentence} (${code})${hasRestart ? ', as expected when a fault stops it' : ''}`;
+}
 
 /** The counts and the most frequent kinds of error in one line; undefined without errors. */
 export function formatErrorSummary(counts: OperationCounts | null | undefined): string | undefined {
   if (!counts || counts.errorKinds.length === 0) return undefined;
-  const kinds = counts.errorKinds.map(({ count, kind }) => `${count} × ${kind}`);
+  const kinds = counts.errorKinds.map((one) => describeErrorCount(one));
   const more = kinds.length > LISTED_ERROR_KINDS_MAX ? ['…'] : [];
   return `${describeCounts(counts)}: ${[...kinds.slice(0, LISTED_ERROR_KINDS_MAX), ...more].join('; ')}`;
 }

@@ -1,3 +1,4 @@
+import { describeErrorCount } from '../../analysis/statistics/operation-counts.ts';
 import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { plural } from '../../lib/text.ts';
@@ -25,10 +26,6 @@ import { listCheckResults } from '../check-results.ts';
 import { explainRunDiagnosis, viewVerdict } from '../verdicts/index.ts';
 
 const LISTED_ITEMS_MAX = 3;
-const SOCKET_ERRORS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'a node refused the connection',
-  ECONNRESET: 'a node reset the connection',
-};
 const CRASH_LOG_LINES_MAX = 8;
 
 /** Summarizes the load, the faults and the check. A violation may displace all of these lines. */
@@ -66,17 +63,6 @@ export function summarizeMeasurements(run: RunResults): readonly SummaryLine[] {
   ];
 }
 
-/** Rewords the errors of sockets, and says whether a fault of the run explains them. */
-function describeErrorKind(kind: string, faults: RunResults['faults']): string {
-  const [, code = ''] = /^(?:connect|read|write) (E[A-Z]+)\b/.exec(kind) ?? [];
-  const sentence = SOCKET_ERRORS[code];
-  if (sentence === undefined) return kind;
-  const hasRestart = faults.some(
-    ({ outcome, effects }) => outcome === 'injected' && effects.includes('may-restart-node'),
-  );
-  return `${sentence} (${code})${hasRestart ? ', as expected when a fault stops it' : ''}`;
-}
-
 function summarizeOperations({ statistics, outcome, faults }: RunResults): readonly SummaryLine[] {
   if (statistics === undefined) return [];
   const { operations, okPerSecond, rows, counts } = statistics;
@@ -90,9 +76,10 @@ function summarizeOperations({ statistics, outcome, faults }: RunResults): reado
     .map(
       ({ f, latency }) => `${f} ${formatDuration(latency.p50Ns)}, ${formatDuration(latency.p99Ns)}`,
     );
-  const errors = (counts?.errorKinds ?? []).map(
-    ({ count, kind }) => `${count} × ${describeErrorKind(kind, faults)}`,
+  const hasRestart = faults.some(
+    (fault) => fault.outcome === 'injected' && fault.effects.includes('may-restart-node'),
   );
+  const errors = (counts?.errorKinds ?? []).map((one) => describeErrorCount(one, hasRestart));
   const errorLines = labelLines('errors', ...errors.slice(0, LISTED_ITEMS_MAX));
   return [
     ...withPriority(5, labelLines('operations', totals + stop)),
