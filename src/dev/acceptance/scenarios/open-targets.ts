@@ -50,7 +50,7 @@ export const serverOptions: Scenario = {
     if (isShort) return;
 
     const volatile = 'redis --set redis.server.appendonly=no';
-    for (const flags of [unsynced, `${unsynced} --nemesis power`, volatile]) {
+    for (const flags of [unsynced, volatile]) {
       const { stdout } = await run(0, `hunt --target ${flags} --budget 2m --json`);
       const { trials }: HuntResult = JSON.parse(stdout);
       log(`${flags}: ${trials.passed} trials passed, ${trials.inconclusive} inconclusive`);
