@@ -11,6 +11,13 @@ import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { type EtcdWrapperConfig, waitForInvitation } from './standby.ts';
 
+/** A member that learns of its removal while it starts exits with an error, after one of these sets of messages. */
+const REMOVAL_LOGS = [
+  ['failed to find local ID in cluster members'],
+  ['the member has been permanently removed', '"listener failed","error":"server is stopping"'],
+];
+const TAIL_CHARACTERS = 100;
+
 // Gong generated this argument, so it needs no validation.
 const node = JSON.parse(process.argv[2] ?? '') as EtcdWrapperConfig;
 const memberDir = path.join(node.dataDir, 'member');
@@ -51,13 +58,17 @@ async function runUntilExitOrRemoval(flags: readonly string[]): Promise<boolean>
   etcd = spawn(node.program, [...node.flags, ...flags, ...node.options], {
     stdio: ['ignore', 'inherit', 'pipe'],
   });
-  let isMissing = false;
+  const seen = new Set<string>();
+  let tail = '';
   etcd.stderr?.on('data', (chunk: Buffer) => {
     process.stderr.write(chunk);
-    isMissing ||= chunk.includes('failed to find local ID in cluster members');
+    // A message may span two chunks.
+    const text = tail + chunk.toString('latin1');
+    for (const message of REMOVAL_LOGS.flat()) if (text.includes(message)) seen.add(message);
+    tail = text.slice(-TAIL_CHARACTERS);
   });
   await once(etcd, 'close');
-  return etcd.exitCode === 0 || isMissing;
+  return etcd.exitCode === 0 || REMOVAL_LOGS.some((all) => all.every((one) => seen.has(one)));
 }
 
 for (;;) {

@@ -62,7 +62,7 @@ export const serverOptions: Scenario = {
     ];
     for (const flags of delays) {
       const compared = await run(4, `compare --target ${flags} --metric p50(write)`);
-      log(requireText(compared, /^WORSE.*/im));
+      log(requireText(compared, /worse: p50\(write\).*/));
     }
   },
 };
