@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { createDiscardingStream } from '../../dev/testing/fake-terminal.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { FakeRunPerformer } from '../../dev/testing/scripted-runs.ts';
@@ -167,8 +167,23 @@ test('after two minutes, a single node gets its storage scenarios, also in the f
   const space = await spaceOf(options);
   const source = new TrialSource({ space, seed: '1', options, budgetNs, jobs: { min: 1, max: 1 } });
   const trials = [0, 119, 120, 121].map((seconds) => source.drawTrial(budgetNs - seconds * SECOND));
-  expect(trials.map((one) => one.options.nodes)).toEqual(['3', '3', '1', '3']);
-  expect(trials[2]?.rounds).toContain('crash-points');
+  expect(trials.map((one) => one.options.nodes)).toEqual(['3', '3', '3', '1']);
+  expect(trials[3]?.rounds).toContain('crash-points');
+});
+
+test('after two minutes, every second trial is contended until each workload has had one', async () => {
+  const [options, budgetNs] = [{ target: 'etcd' }, 600 * SECOND];
+  const space = await spaceOf(options);
+  const source = new TrialSource({ space, seed: '1', options, budgetNs, jobs: { min: 1, max: 1 } });
+  const early = [0, 60, 119].map((seconds) => source.drawTrial(budgetNs - seconds * SECOND));
+  expect(early.filter((one) => one.isContended)).toEqual([]);
+  const later = Array.from({ length: 30 }, () => source.drawTrial(400 * SECOND));
+  const contended = later.filter((one) => one.isContended);
+  expect(contended).toEqual(later.filter((_, i) => i % 2 === 0).slice(0, contended.length));
+  expect(contended.length).toBeLessThan(10);
+  expect(distinct(contended, 'workload')).toEqual(distinct(later, 'workload'));
+  for (const { faults, options: own } of contended)
+    expect([faults, own.rate, own.duration]).toEqual([[], undefined, '20s']);
 });
 
 test('a workload has had each optional setting after two turns', async () => {
@@ -449,4 +464,13 @@ test('the summary of a hunt without findings fits the screen, and a tall one sho
   expect(show(24).trim().split('\n').length).toBeLessThanOrEqual(20);
   expect(show(24)).toMatch(/goal not reached[^]*and \d+ more[^]*faults not tried/);
   expect(show(60)).not.toMatch(/\bmore\b/);
+});
+
+test('contended trials that pass do not outweigh inconclusive trials with faults', async () => {
+  let nowMs = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+  onTestFinished(() => clock.mockRestore());
+  const observer = { trialEnded: () => void (nowMs += 130_000), print: () => {} };
+  const { exit, trials } = await hunt([0, 0, 5, 0, 5], { budgetNs: 640 * SECOND, observer });
+  expect([exit, trials]).toEqual([5, { passed: 3, failed: 0, inconclusive: 2 }]);
 });

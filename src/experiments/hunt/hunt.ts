@@ -106,6 +106,8 @@ class Hunt {
   readonly #firstResult = Promise.withResolvers<void>();
   readonly #queue = new KeyedSerialQueue();
   readonly #counts = { passed: 0, failed: 0, inconclusive: 0 };
+  /** These passes tested no fault, so they must not outweigh inconclusive trials. */
+  #contendedPasses = 0;
   readonly #passed = new PassedTrials();
   /** The first trial of each finding. */
   readonly #failures = new Map<string, SavedFailure>();
@@ -150,8 +152,9 @@ class Hunt {
     const findings = await this.#shrinkFindings();
     // An interruption after a finding only shortens the shrinking.
     const interruptions = findings.length > 0 ? [] : listInterruptFailures(interruptExit(signal));
+    const counts = { ...this.#counts, passed: this.#counts.passed - this.#contendedPasses };
     const decide = () =>
-      decideHuntOutcome(this.#counts, this.#runs, [...this.#evidence.problems, ...interruptions]);
+      decideHuntOutcome(counts, this.#runs, [...this.#evidence.problems, ...interruptions]);
     const lastProblem = await this.#reportLastProblem(
       findings.length === 0 && decide().exit !== EXIT.pass,
     );
@@ -330,6 +333,7 @@ class Hunt {
 
   #recordPass({ trial, result }: EndedTrial): void {
     this.#passed.record(trial, result);
+    if (trial.isContended === true) this.#contendedPasses++;
     this.#startupNs = result.record?.statistics?.startNs ?? this.#startupNs;
   }
 

@@ -31,6 +31,7 @@ const CLOSED_LOOP_CLIENTS = {
   perWorkloadMin: 4,
   perWorkloadAlone: 8,
 };
+const CONTENDED_CLIENTS = { least: 24, perWorkload: 8 };
 const SESSIONS_PROBABILITY = 0.5;
 
 /** The first trial has a `closed` loop, whose throughput limits later rates. */
@@ -90,6 +91,11 @@ export function drawLoad(
   const most = OPEN_LOOP_THROUGHPUT_SHARE * (profile.okPerSecond ?? Infinity);
   const rate = Math.max(least, Math.min(wanted, Math.round(most)));
   return { concurrency: String(clients), rate: `${rate}/s` };
+}
+
+export function chooseContendedLoad(mix: WorkloadMix): ReplayOptions {
+  const { least, perWorkload } = CONTENDED_CLIENTS;
+  return { concurrency: String(Math.max(least, perWorkload * mix.length)) };
 }
 
 export function drawKeyOperations(

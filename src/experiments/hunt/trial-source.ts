@@ -14,7 +14,8 @@ import { classifyRunExit } from '../outcome/run-class.ts';
 import { hasFixedPrimary } from '../run/audit-plan.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
 import { AuditShare } from './audit-share.ts';
-import { type RoundRequest, RoundPlanner } from './rounds.ts';
+import { CONTENDED_ROUNDS, ContentionTurns } from './contention.ts';
+import { type DrawnRounds, type RoundRequest, RoundPlanner } from './rounds.ts';
 import {
   DEFAULT_FAULTS_AT_ONCE,
   faultTimeUnitNs,
@@ -32,7 +33,12 @@ import { listScenarios } from './scenarios/index.ts';
 import type { HuntScenario, ScenarioMeans } from './scenarios/scenario.ts';
 import { listClusterStates } from './states.ts';
 import { StoreProfile } from './store-profile.ts';
-import { drawClientOptions, drawKeyOperations, drawLoad } from './trial-load.ts';
+import {
+  chooseContendedLoad,
+  drawClientOptions,
+  drawKeyOperations,
+  drawLoad,
+} from './trial-load.ts';
 import { listRounds } from './trial-rounds.ts';
 import {
   drawSettings,
@@ -84,6 +90,16 @@ function listAuditFaults(named: string, { faults }: ClusterChoice): string {
   );
   const kills = new Set(crashes.flatMap(({ countsAs }) => countsAs ?? []));
   return [...(canUse ? [named] : []), ...kills].join(',') || 'none';
+}
+
+/** The user may have named only some faults because the store does not survive the others. */
+function toAuditOptions(
+  audit: boolean,
+  { nemesis }: SearchSpace,
+  cluster: ClusterChoice,
+): ReplayOptions {
+  const isLimited = audit && nemesis !== undefined;
+  return { audit, ...(isLimited && { auditFaults: listAuditFaults(nemesis, cluster) }) };
 }
 
 function countReplaceableNodes(target: SearchSpace['base']['target'], count: number): number {
@@ -141,6 +157,7 @@ export class TrialSource {
   readonly #singleNodeRounds: RoundPlanner;
   readonly #settings = new SettingTurns();
   readonly #workloads: WorkloadRotation;
+  readonly #contention: ContentionTurns;
   readonly #audits: AuditShare;
   /** The sites of the trials that ran under the system call filter. */
   readonly #sites: RunSites[] = [];
@@ -163,6 +180,7 @@ export class TrialSource {
     const clients =
       options.options.concurrency === undefined ? undefined : options.space.base.load.concurrency;
     this.#workloads = new WorkloadRotation(options.space, clients);
+    this.#contention = new ContentionTurns(options.space, clients);
     this.#audits = new AuditShare(options.budgetNs * options.jobs.min);
   }
 
@@ -192,6 +210,10 @@ export class TrialSource {
     const random = makeRandom(seed).fork('trial');
     const isFirst = number === 1;
     const defaultCluster = this.#dropFutileFaults(defined(space.clusters[0], 'no cluster'));
+    const elapsedNs = this.#options.budgetNs - leftNs;
+    const contended = isFirst ? undefined : this.#contention.draw(elapsedNs, leftNs, random);
+    if (contended !== undefined)
+      return this.#planContendedTrial(contended, defaultCluster, seed, random);
     const defaultMeans = describeMeans(defaultCluster, this.#options);
     const isNewCycle = this.#rounds.renewAgenda(defaultMeans, random);
     const sized = (isFirst ? undefined : this.#drawCluster(leftNs, random)) ?? defaultCluster;
@@ -229,21 +251,60 @@ export class TrialSource {
       ...drawLoad(this.#profile, { nodes: cluster.nodes, sessions }, mix, load, random),
       ...(!isFirst && mix.some(hasMarkers) && { keyOps: drawKeyOperations(mix, load, random) }),
       ...(options.protocolChecks !== false && progressTimeout && { progressTimeout }),
-      audit,
-      // The user may have named only some faults because the store does not survive the others.
-      ...(audit &&
-        space.nemesis !== undefined && { auditFaults: listAuditFaults(space.nemesis, cluster) }),
+      ...toAuditOptions(audit, space, cluster),
     };
-    const rate = Number.parseFloat(options.rate ?? drawn.rate ?? 'Infinity');
-    const later = isFirst ? undefined : { ...drawnRounds, rate, turns: this.#settings };
-    const set = drawSettings(mix, options, later, random);
-    const { set: _given, ...fixed } = options;
     return {
-      options: { ...drawn, ...fixed, ...(set.length > 0 && { set }), seed },
+      options: this.#completeOptions(
+        { ...drawn, seed },
+        mix,
+        isFirst ? undefined : drawnRounds,
+        random,
+      ),
       faults: addTestedPoints(faults, this.#sites),
       isExact,
       rounds,
     };
+  }
+
+  #planContendedTrial(
+    mix: WorkloadMix,
+    cluster: ClusterChoice,
+    seed: string,
+    random: SeededRandomGenerator,
+  ): Trial {
+    const { space, options: given } = this.#options;
+    const { faults, isExact, rounds, lengthNs } = CONTENDED_ROUNDS;
+    const { progressTimeout: _, ...client } = drawClientOptions(this.#profile, mix, false, random);
+    const drawn = {
+      ...(space.base.clusterKind.startsNodes && { nodes: String(cluster.nodes) }),
+      ...client,
+      ...chooseContendedLoad(mix),
+      duration: durationForFaults(faults, {}, lengthNs),
+      ...toAuditOptions(given.audit ?? false, space, cluster),
+      seed,
+    };
+    const options = this.#completeOptions(drawn, mix, CONTENDED_ROUNDS, random);
+    return { options, faults, isExact, rounds, isContended: true };
+  }
+
+  /**
+   * Adds the settings and the user's options.
+   *
+   * @param rounds - undefined for the first trial
+   */
+  #completeOptions(
+    drawn: ReplayOptions & { readonly seed: string },
+    mix: WorkloadMix,
+    rounds: DrawnRounds | undefined,
+    random: SeededRandomGenerator,
+  ): ReplayOptions {
+    const { options } = this.#options;
+    const rate = Number.parseFloat(options.rate ?? drawn.rate ?? 'Infinity');
+    const later = rounds && { ...rounds, rate, turns: this.#settings };
+    const set = drawSettings(mix, options, later, random);
+    const { set: _given, ...fixed } = options;
+    const { seed, ...others } = drawn;
+    return { ...others, ...fixed, ...(set.length > 0 && { set }), seed };
   }
 
   /** Records the result of a trial, and returns the number of new cluster states. */

@@ -30,6 +30,8 @@ export interface Trial {
   readonly isExact: boolean;
   /** The scenario of each round; undefined for a dense round. */
   readonly rounds?: readonly (string | undefined)[] | undefined;
+  /** Whether the trial only looks for races between clients, and so tests no fault. */
+  readonly isContended?: boolean;
 }
 
 export interface TrialResult extends Pick<RunOutcome, 'excused'> {

@@ -26,6 +26,10 @@ export class WorkloadRotation {
     this.#sizeMax = Math.min(WORKLOADS_PER_TRIAL_MAX, Math.floor(clients / 2));
   }
 
+  get hasDrawn(): boolean {
+    return this.#workloadTurns.size > 0;
+  }
+
   /**
    * @param purpose - a `calibration` begins with the default workload. For `writes`, two workloads with
    *   plain writes fill a log soonest
