@@ -20,7 +20,7 @@ const WITH_NODE: Recipe = { ...RECIPES.raft, programs: {} };
 const SLIM: Recipe = {
   ...WITH_NODE,
   packages: { names: ['busybox-static', 'libstdc++6'] },
-  files: ['usr/bin/busybox', 'usr/lib/*/lib{stdc++,dl,pthread,rt}.so.*'],
+  files: ['usr/bin/busybox', 'usr/lib/*/lib{c,m,dl,pthread,rt,gcc_s,stdc++}.so.*'],
   hasNode: false,
 };
 
