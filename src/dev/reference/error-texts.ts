@@ -365,7 +365,10 @@ export const ERROR_TEXTS: ErrorTexts = {
     'correct the file at the line and column in the message; gong explain-format shows examples',
   ],
   E265: ['the file of a custom model cannot be loaded'],
-  E266: ['the file of a custom model does not export a valid model'],
+  E266: [
+    'the file of a custom model or workload exports neither a valid model nor valid invariants',
+    'export const model = { name, functions, initial, step }, or correct the invariants; see checker/README.md',
+  ],
   E267: [
     'several histories would be written to one file, or standard input to a directory',
     'pass a directory to --output for several histories, and a file name for standard input',
