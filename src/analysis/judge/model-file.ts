@@ -55,11 +55,15 @@ export async function loadCheckFile(
   if (workload === undefined || !('model' in workload || 'invariants' in workload))
     return { model: toModel(modelPath, loaded['model'] ?? loaded['default'], watch) };
   const rules = readInvariantRules(modelPath, workload);
-  if (typeof rules === 'string') throw invalidRulesError(modelPath, rules);
+  if (typeof rules === 'string') throw invalidModelError(modelPath, rules, 'workload');
   const exported: unknown = Reflect.get(workload, 'model');
   if (exported === undefined) {
     if (rules.invariants.size > 0) return { rules };
-    throw invalidRulesError(modelPath, 'the workload has neither a model nor an invariant');
+    throw invalidModelError(
+      modelPath,
+      'the workload has neither a model nor an invariant',
+      'workload',
+    );
   }
   const model = toWorkloadModel(modelPath, exported, watch);
   return rules.invariants.size > 0 ? { model, rules } : { model };
@@ -149,20 +153,20 @@ function modelLoadError(modelPath: string, why: string, cause?: unknown): UserEr
   });
 }
 
-function invalidRulesError(workloadPath: string, why: string): UserError {
-  return usageError({
-    code: 'GONG-E266',
-    what: `${workloadPath} does not export a valid workload`,
-    why,
-    fix: 'correct the workload; see docs/guides/services.md',
-  });
-}
+const EXPORT_FIXES = {
+  model: 'export const model = { name, functions, initial, step }; see checker/README.md',
+  workload: 'correct the workload; see docs/guides/services.md',
+};
 
-function invalidModelError(modelPath: string, why: string): UserError {
+function invalidModelError(
+  modelPath: string,
+  why: string,
+  kind: keyof typeof EXPORT_FIXES = 'model',
+): UserError {
   return usageError({
     code: 'GONG-E266',
-    what: `${modelPath} does not export a valid model`,
+    what: `${modelPath} does not export a valid ${kind}`,
     why,
-    fix: 'export const model = { name, functions, initial, step }; see checker/README.md',
+    fix: EXPORT_FIXES[kind],
   });
 }

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import tsconfig from '../../../tsconfig.json' with { type: 'json' };
 import { isBundleCurrent, STAMP_FILE, stampSources } from './bundle-stamp.mjs';
 
 function buildClone() {
@@ -29,7 +30,6 @@ test('a bundle stays current after a change to a test or a page', () => {
 
 test.each([
   ['an edit of equal size', 'src/raft/a.ts'],
-  ['a new file', 'checker/b.ts'],
   ['a new lock file', 'package-lock.json'],
   ['a commit', '.git/logs/HEAD'],
 ])('a bundle is outdated after %s', (_, file) => {
@@ -43,3 +43,12 @@ test.each(['nemesis/a.ts', 'dist'])('a bundle is outdated without %s', (file) =>
   rmSync(path.join(root, file), { recursive: true });
   expect(isBundleCurrent(root)).toBe(false);
 });
+
+test.each(tsconfig.include.filter((name) => !name.endsWith('.ts')))(
+  'a bundle is outdated after a new file in the source folder %s',
+  (folder) => {
+    const { root, write } = buildClone();
+    write(`${folder}/new.ts`, '');
+    expect(isBundleCurrent(root)).toBe(false);
+  },
+);

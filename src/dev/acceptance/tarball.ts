@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { isBundleCurrent } from '../../cli/runtime/bundle-stamp.mjs';
 import { createTempDirectory, ROOT, runShellScript } from './gong.ts';
 
 let tarball: Promise<string> | undefined;
@@ -9,7 +10,8 @@ export function packTarball(id: string): Promise<string> {
   // The directory is removed after the last scenario.
   tarball ??= createTempDirectory().then(async ({ path: directory }) => {
     // A new build would remove `dist/` while other scenarios run it.
-    const skipBuild = process.env['GONG_USE_DIST'] === '1' ? '--ignore-scripts' : '';
+    const runsBundle = process.env['GONG_USE_DIST'] === '1' || isBundleCurrent(ROOT);
+    const skipBuild = runsBundle ? '--ignore-scripts' : '';
     const command = `npm pack ${skipBuild} --silent --pack-destination ${directory}`;
     const { stdout } = await runShellScript(command, ROOT, id);
     return path.join(directory, stdout.trim().split('\n').at(-1) ?? '');

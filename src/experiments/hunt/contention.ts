@@ -26,7 +26,7 @@ export const CONTENDED_ROUNDS: DrawnRounds = {
 export class ContentionTurns {
   readonly #rotation: WorkloadRotation;
   readonly #waiting: Set<string>;
-  #wasLast = false;
+  #wasPreviousContended = false;
 
   /** @param clients - the value of `--concurrency` */
   constructor(space: SearchSpace, clients: number | undefined) {
@@ -34,11 +34,12 @@ export class ContentionTurns {
     this.#waiting = new Set(space.workloads.flat().map(({ config }) => config.workload.name));
   }
 
-  /** Returns the workloads of the next trial, if it is a contended one. At most every second trial is. */
+  /** Returns the workloads of the next trial if that trial is contended. Two such trials never follow each other. */
   draw(elapsedNs: number, leftNs: number, random: SeededRandomGenerator): WorkloadMix | undefined {
     const hasTime = elapsedNs >= DELAY_NS && leftNs >= CONTENDED_ROUNDS.lengthNs;
-    this.#wasLast = hasTime && !this.#wasLast && this.#waiting.size > 0;
-    if (!this.#wasLast) return undefined;
+    const isDue = hasTime && !this.#wasPreviousContended && this.#waiting.size > 0;
+    this.#wasPreviousContended = isDue;
+    if (!isDue) return undefined;
     const mix = this.#rotation.draw(this.#rotation.hasDrawn ? 'any' : 'calibration', random);
     for (const { config } of mix) this.#waiting.delete(config.workload.name);
     return mix;

@@ -471,6 +471,22 @@ test('contended trials that pass do not outweigh inconclusive trials with faults
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
   onTestFinished(() => clock.mockRestore());
   const observer = { trialEnded: () => void (nowMs += 130_000), print: () => {} };
-  const { exit, trials } = await hunt([0, 0, 5, 0, 5], { budgetNs: 640 * SECOND, observer });
+  const { exit, trials, reasons } = await hunt([0, 0, 5, 0, 5], {
+    budgetNs: 640 * SECOND,
+    observer,
+  });
+  expect(reasons[0]?.text).toBe('most trials were inconclusive, apart from 2 without faults');
   expect([exit, trials]).toEqual([5, { passed: 3, failed: 0, inconclusive: 2 }]);
+});
+
+test('a contended trial does not take the turn of the faults that would activate an excuse', async () => {
+  using project = new ScratchProject();
+  const weakness = { allows: ['lost-write'], faults: ['kill'], note: 'a restart loses writes' };
+  const options = { target: writeTarget(project, ['partition', 'kill'], [weakness]) };
+  const [space, budgetNs] = [await spaceOf(options), 600 * SECOND];
+  const source = new TrialSource({ space, seed: '1', options, budgetNs, jobs: { min: 1, max: 1 } });
+  const trials = Array.from({ length: 4 }, () => source.drawTrial(400 * SECOND));
+  expect(trials.map((one) => one.isContended === true)).toEqual([false, true, false, false]);
+  const hasKills = (trial?: Trial) => trial?.faults.some(({ kind }) => kind === 'kill');
+  expect([hasKills(trials[2]), hasKills(trials[3])]).toEqual([true, false]);
 });

@@ -106,7 +106,6 @@ class Hunt {
   readonly #firstResult = Promise.withResolvers<void>();
   readonly #queue = new KeyedSerialQueue();
   readonly #counts = { passed: 0, failed: 0, inconclusive: 0 };
-  /** These passes tested no fault, so they must not outweigh inconclusive trials. */
   #contendedPasses = 0;
   readonly #passed = new PassedTrials();
   /** The first trial of each finding. */
@@ -152,9 +151,13 @@ class Hunt {
     const findings = await this.#shrinkFindings();
     // An interruption after a finding only shortens the shrinking.
     const interruptions = findings.length > 0 ? [] : listInterruptFailures(interruptExit(signal));
-    const counts = { ...this.#counts, passed: this.#counts.passed - this.#contendedPasses };
     const decide = () =>
-      decideHuntOutcome(counts, this.#runs, [...this.#evidence.problems, ...interruptions]);
+      decideHuntOutcome(
+        this.#counts,
+        this.#runs,
+        [...this.#evidence.problems, ...interruptions],
+        this.#contendedPasses,
+      );
     const lastProblem = await this.#reportLastProblem(
       findings.length === 0 && decide().exit !== EXIT.pass,
     );

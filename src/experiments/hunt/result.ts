@@ -142,14 +142,22 @@ export interface HuntResult extends OverallOutcome {
   readonly lastProblem: { readonly why: string; readonly directory: string | null } | null;
 }
 
-/** Inconclusive trials fail a hunt only if they are the majority and no trial has failed. */
+/**
+ * Inconclusive trials fail a hunt only if they are the majority and no trial has failed.
+ *
+ * @param contendedPasses - these passes tested no fault, so they do not outweigh inconclusive trials
+ */
 export function decideHuntOutcome(
-  { passed, failed, inconclusive }: TrialCounts,
+  { failed, inconclusive, passed: allPassed }: TrialCounts,
   runs: readonly SearchRun[],
   problems: readonly FailureReason[],
+  contendedPasses = 0,
 ): OverallOutcome {
+  const passed = allPassed - contendedPasses;
   const provedNothing = failed === 0 && (passed === 0 || inconclusive > passed);
-  const text = passed === 0 ? 'no trial passed' : 'most trials were inconclusive';
+  const text =
+    (passed === 0 ? 'no trial passed' : 'most trials were inconclusive') +
+    (contendedPasses > 0 ? `, apart from ${contendedPasses} without faults` : '');
   return decideOutcome(tolerateInconclusiveRuns(runs), [
     ...problems,
     ...(provedNothing ? [provedNothingReason(text)] : []),

@@ -168,6 +168,8 @@ export class TrialSource {
   #hasTriedSingleNode = false;
   #filteredStartFailures = 0;
   #drawn = 0;
+  /** Contended trials alternate with the others, so the number of a trial cannot select half of those. */
+  #omitsExcusingFaults = false;
 
   constructor(options: TrialSourceOptions) {
     this.#options = options;
@@ -222,7 +224,8 @@ export class TrialSource {
     if (planner !== this.#rounds) planner.renewAgenda(means, random);
     const purpose = planner.isWritingNext(means) ? 'writes' : 'any';
     const mix = this.#workloads.draw(isFirst ? 'calibration' : purpose, random);
-    const cluster = number % 2 === 1 ? dropExcusingFaults(sized, mix) : sized;
+    this.#omitsExcusingFaults = !this.#omitsExcusingFaults;
+    const cluster = this.#omitsExcusingFaults ? dropExcusingFaults(sized, mix) : sized;
     const { progressTimeout, ...client } = drawClientOptions(this.#profile, mix, isFirst, random);
     // Only a long period without faults lets timers expire, and shows a stall that starts late.
     const stallNs = (parseDuration(progressTimeout ?? '') ?? 0) + SECOND;
