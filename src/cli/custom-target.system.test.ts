@@ -86,6 +86,21 @@ test.concurrent('Gong starts, kills and checks a local store whose target file d
   expect(JSON.parse(run.stdout)).toMatchObject({ exit: 0, verdict: { valid: true } });
 });
 
+test.concurrent.each([
+  ['passes a durable store', '"$2"', 0],
+  ['fails a store that restarts empty', '"$(mktemp -d "$2/XXXXXX")"', 1],
+])('the target file of the README %s', async (_, dataDirectory, status) => {
+  const program = path.join(ROOT, 'src/dev/acceptance/testdata/stores/file-store.mjs');
+  const directory = createProject({
+    'store.ts': readNamedCodeBlock('store.ts'),
+    store: `#!/bin/sh\nexec '${process.execPath}' '${program}' "$1" ${dataDirectory}\n`,
+  });
+  const faults = '--nemesis kill --nemesis-interval 3s --fault-duration 500ms';
+  const flags = `--target ./store.ts --workload rw-register --rate 200/s --duration 15s ${faults}`;
+  const run = await gong(directory, [...flags.split(' '), '--seed', '1']);
+  expect(run.status, run.stdout + run.stderr).toBe(status);
+});
+
 test.concurrent('a launch path is resolved relative to the target file, and the error names both directories', async () => {
   const planted = JSON.stringify(JSON.stringify(SLOW_STORE));
   const launching = (program: string): string =>
