@@ -57,6 +57,18 @@ test('a watch stays open between operations and passes on incorrect events uncha
   expect(server.seen).toHaveLength(1);
 });
 
+const ANNOUNCEMENT = chunk({ header: { revision: '9' }, created: true });
+const PROGRESS = chunk({ header: { revision: '9' }, watch_id: '-1' });
+
+test.each([
+  ['before the announcement of a watch is ignored', PROGRESS + ANNOUNCEMENT, []],
+  ['after the announcement of a watch is a bookmark', ANNOUNCEMENT + PROGRESS, [{ bookmark: 9 }]],
+])('a progress notification %s', async (_, messages, bookmarks) => {
+  const { invoke } = await setUpClient((socket) => socket.write(STREAM + messages + created(5)));
+  const value = [...bookmarks, { mod: 5 }];
+  expect(await invoke('watch', { after: 4, until: 5 })).toMatchObject({ value });
+});
+
 test('a broken watch returns its complete messages, and the next watch resumes after them', async () => {
   const { server, invoke } = await setUpClient(
     (socket) => socket.end(STREAM + created(5) + created(6).slice(0, 30)),

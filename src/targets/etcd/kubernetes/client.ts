@@ -90,6 +90,7 @@ class Informer implements AsyncDisposable {
   #position: number;
   #ended: string | undefined;
   #oldestRevision = 0;
+  #isAnnounced = false;
   #onChange: (() => void) | undefined;
 
   constructor(
@@ -159,7 +160,10 @@ class Informer implements AsyncDisposable {
     this.#oldestRevision = asNumber(result['compact_revision']);
     if (this.#oldestRevision > 0 || events.some(lacksPrevious))
       return this.#endWatch(COMPACTED_ERROR_MESSAGE);
-    if (events.length === 0 && result['created'] !== true && result['canceled'] !== true)
+    // A requested progress notification addresses the watches that etcd has announced. It can overtake
+    // the announcement of this watch, and the events that etcd holds back until then.
+    if (result['created'] === true) this.#isAnnounced = true;
+    else if (this.#isAnnounced && events.length === 0 && result['canceled'] !== true)
       this.#messages.push({ bookmark: asNumber(headerOf(result)['revision']) });
     for (const { type, kv, prev_kv } of events) {
       this.#messages.push({
