@@ -1,8 +1,12 @@
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { expect, test } from 'vitest';
 import type { Operation } from '../../../checker/index.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
-import { selectUndisturbedLeases } from './timing.ts';
+import { readHistory } from '../histories/read.ts';
+import { judgeLeaseTiming, selectUndisturbedLeases } from './timing.ts';
 
 /** An acquire of one second. The times are in milliseconds. */
 type Acquire = readonly [from: number, to: number, result: 'granted' | 'refused' | 'unknown'];
@@ -98,4 +102,26 @@ test('simulated stores are early or late only if they exceed the tolerance', () 
     expect(judge(simulate(seed, 400, 600))).toContain('early');
     expect(judge(simulate(seed, 1500, 1600))).toContain('late');
   }
+});
+
+test.each([
+  ['before', 5000, ['late-lease']],
+  ['after', 0, []],
+])('a late lease %s the record of the terms', async (_, termsMs, anomalies) => {
+  const acquire = { process: 0, f: 'acquire', key: 'k', value: 1000 };
+  const terms = { toleranceNs: 200 * MILLISECOND, disturbancesNs: [] };
+  const lines = [
+    { ...acquire, time: 10, type: 'invoke' },
+    { ...acquire, time: 20, type: 'ok', value: 1 },
+    { ...acquire, time: 3000, type: 'invoke' },
+    { ...acquire, time: 3010, type: 'ok', value: null, applied: false },
+    { time: termsMs, type: 'info', process: 'nemesis', f: 'lease-terms', value: terms },
+  ]
+    .toSorted((a, b) => a.time - b.time)
+    .map((one, index) => `${JSON.stringify({ index, ...one, time: one.time * MILLISECOND })}\n`);
+  await using directory = await mkdtempDisposable(path.join(tmpdir(), 'gong-leases-'));
+  const file = path.join(directory.path, 'history.jsonl');
+  await writeFile(file, lines.join(''));
+  const findings = judgeLeaseTiming(await readHistory(file));
+  expect(findings.anomalies.map(({ name }) => name)).toEqual(anomalies);
 });

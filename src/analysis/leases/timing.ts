@@ -59,9 +59,11 @@ export function judgeLeaseTiming(history: LoadedHistory): HistoryFindings {
     subject: 'no lease',
     anomalies: [],
   } as const;
-  if (terms === undefined)
+  if (event === undefined || terms === undefined)
     return { ...base, undecided: 'the run ended before it recorded the tolerance' };
-  const leases = selectUndisturbedLeases(operations, terms);
+  // The terms omit later disturbances, such as the faults of an audit.
+  const disturbancesNs: readonly Period[] = [...terms.disturbancesNs, [event.time, Infinity]];
+  const leases = selectUndisturbedLeases(operations, { ...terms, disturbancesNs });
   const hidesEarly = operations.some((one) => ttlOf(one) <= terms.toleranceNs);
   const lineOf = createLineMapper(history);
   const anomalies = (['early', 'late'] as const).flatMap((timing) => {
