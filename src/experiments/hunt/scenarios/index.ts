@@ -40,6 +40,9 @@ const STORE_SCENARIOS: readonly HuntScenario[] = [
   outdatedMinority,
 ];
 
+/** Outlasting a longer log takes the time of several scenarios, which therefore go first. */
+const LONG_LOG_WRITES = 3_000;
+
 const LINK_SCENARIOS = [lostResponses, pausedInstance, cutLinks];
 
 export const HUNT_SCENARIOS: readonly HuntScenario[] = [
@@ -58,7 +61,10 @@ export function listScenarios({
   readonly promise?: ConsistencyPromise;
 }): readonly HuntScenario[] {
   const hasSteadyLeases = promise?.leases !== undefined && promise.leases.followWallClock !== true;
-  return [...listForArchitecture(target), ...(hasSteadyLeases ? [leaseSteps] : [])];
+  const hasLongLog = (target.snapshots?.retainedWrites ?? 0) > LONG_LOG_WRITES;
+  const rank = (one: HuntScenario): number => Number(hasLongLog && one.needsSnapshot === true);
+  const scenarios = [...listForArchitecture(target), ...(hasSteadyLeases ? [leaseSteps] : [])];
+  return scenarios.toSorted((a, b) => rank(a) - rank(b));
 }
 
 function listForArchitecture(target: Target): readonly HuntScenario[] {

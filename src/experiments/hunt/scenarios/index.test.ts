@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { makeRaftTarget } from '../../../targets/raft/index.ts';
+import { listScenarios } from './index.ts';
+
+const listNames = (retainedWrites: number) =>
+  listScenarios({
+    target: { ...makeRaftTarget(), snapshots: { logPattern: /snapshot/, retainedWrites } },
+  }).map(({ name }) => name);
+
+test('a long log moves the scenario that needs a snapshot to the end, and keeps the order of the others', () => {
+  const slow = 'follower-behind-snapshot';
+  const usual = listNames(1_000);
+  expect(usual.at(-1)).not.toBe(slow);
+  expect(listNames(5_000)).toEqual([...usual.filter((name) => name !== slow), slow]);
+});
