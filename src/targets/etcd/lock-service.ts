@@ -11,8 +11,11 @@ import { prefixRange } from './requests.ts';
 const HELD = toBase64('held');
 /** The lease of a client that waits for a lock without expiry. etcd may extend it. */
 const WAITING_TTL_SECONDS = 1;
-/** Most acquires give up soon, because a holder may itself wait for another lock. */
-const WAIT = { shortNs: 40 * MILLISECOND, patientEvery: 8, patientShare: 0.8 };
+/**
+ * Most acquires give up soon, because a holder may itself wait for another lock. Even a free lock takes a
+ * commit and a read, so in a slow cluster the short wait is a multiple of the commit that granted the lease.
+ */
+const WAIT = { shortNs: 40 * MILLISECOND, shortCommits: 3, patientEvery: 8, patientShare: 0.8 };
 
 /** A request failed. Only the last request of an operation changes who holds a lock. */
 class StepError extends Error {
@@ -61,9 +64,11 @@ export class LockServiceClient implements Client {
   }
 
   async #acquire(name: string, ttlMs: Json): Promise<Completion> {
+    const leftAtStartNs = this.#leftNs;
     const lease = await this.#grantLease(ttlMs ?? WAITING_TTL_SECONDS * 1000);
+    const shortNs = Math.max(WAIT.shortNs, WAIT.shortCommits * (leftAtStartNs - this.#leftNs));
     const isPatient = ++this.#acquires % WAIT.patientEvery === 0;
-    const waitNs = Math.min(WAIT.patientShare * this.#leftNs, isPatient ? Infinity : WAIT.shortNs);
+    const waitNs = Math.min(WAIT.patientShare * this.#leftNs, isPatient ? Infinity : shortNs);
     const grant = await this.#waitForLock(name, lease, waitNs);
     if (grant === undefined) return this.#giveUp(name, lease, ttlMs);
     // The fencing token is the revision that created the key, as of the grant.
