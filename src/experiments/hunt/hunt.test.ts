@@ -447,6 +447,44 @@ test('a dense trial requires the evidence of kills, partitions and at most one o
   }
 });
 
+test.each([
+  ['passed', 0, true],
+  ['were inconclusive', 5, false],
+] as const)(
+  'whether later kills and partitions are optional follows from earlier trials that %s',
+  async (_, exit, isWaived) => {
+    using sample = await createSampleRunDirectory({ isStale: true });
+    const record = await readRunRecord(sample.paths.root);
+    const options = { target: 'raft', nodes: '3' };
+    const limits = { budgetNs: 3_600 * SECOND, jobs: { min: 1, max: 1 } };
+    const source = new TrialSource({
+      space: await spaceOf(options),
+      seed: '1',
+      options,
+      ...limits,
+    });
+    const injected = record.faults.find(({ outcome }) => outcome === 'injected');
+    const trials = Array.from({ length: 40 }, () => {
+      const trial = source.drawTrial(Infinity);
+      const faults = trial.faults.map(({ kind }, fault) => ({ ...injected!, kind, fault }));
+      source.learn(trial, { exit, record: { ...record, faults }, workloads: [], seconds: 1 });
+      return trial;
+    });
+    const hasOptionalPartition = ({ faults }: Trial) =>
+      faults.some(({ kind, isOptional }) => kind === 'partition' && isOptional === true);
+    const withoutStorms = trials.filter(({ rounds }) => !rounds?.includes('storm'));
+    expect(withoutStorms.slice(0, 4).some(hasOptionalPartition)).toBe(false);
+    expect(withoutStorms.some(hasOptionalPartition)).toBe(isWaived);
+    for (const { faults } of trials.filter((one) => one.faults.length > 0))
+      expect(faults.some(({ round, isOptional }) => !round && !isOptional)).toBe(true);
+  },
+);
+
+test('the log of a hunt says why a trial was inconclusive', async () => {
+  const { trialLog } = await hunt([0, 5]);
+  expect(trialLog.map(({ why }) => why)).toEqual([undefined, 'exit 5']);
+});
+
 test('a trial with a single node changes no members', async () => {
   const { clusters } = await spaceOf({ target: 'etcd' });
   const growing = clusters.filter(({ faults }) => faults.some(({ kind }) => kind === 'membership'));

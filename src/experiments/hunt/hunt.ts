@@ -313,6 +313,7 @@ class Hunt {
       loads,
       scenarios,
       exit: result.exit,
+      why: type === 'passed' || type === 'failed' ? undefined : result.why,
       endedNs: ended.elapsedNs,
       durationNs: Math.round(result.seconds * SECOND),
       faults: countInjectedFaults(result.record?.faults ?? []),

@@ -62,6 +62,8 @@ export interface LoggedTrial {
   readonly loads?: readonly { readonly load: string; readonly exit: ExitCode }[];
   readonly scenarios?: readonly ScenarioTurn[];
   readonly exit: ExitCode;
+  /** Why the trial has neither passed nor failed. Absent in older results. */
+  readonly why?: string | undefined;
   /** The end of the trial since the start of the hunt. */
   readonly endedNs: number;
   /** Absent in older results. */

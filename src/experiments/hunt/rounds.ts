@@ -52,6 +52,8 @@ export interface RoundRequest {
   readonly mayUseFilter: boolean;
   /** Whether the user has named the faults, each of which must then show its evidence. */
   readonly areFaultsNamed: boolean;
+  /** The kinds of fault that have shown their evidence in a passed trial. */
+  readonly provenKinds: ReadonlySet<string>;
 }
 
 export interface DrawnRounds extends Pick<Trial, 'faults' | 'isExact' | 'rounds'> {
@@ -155,7 +157,7 @@ export class RoundPlanner {
       if (round.scenario === undefined) this.#plannedNs.dense += round.lengthNs;
       usedNs += round.lengthNs + ROUND_GAP_NS + measureAuditExcessNs(round.scenario, request);
     }
-    return chainRounds(rounds, request);
+    return chainRounds(rounds, request, this.#cycle === 0 ? new Set() : request.provenKinds);
   }
 
   #measureDenseDeficitNs({ hasLeader }: ScenarioMeans): number {
@@ -294,27 +296,58 @@ function toTimedSchedule(
   return { faults: sequence, isExact: false };
 }
 
+function listPrimaryKinds({ faults }: ScenarioMeans): readonly string[] {
+  return faults.filter((one) => isKill(one) || isPartition(one)).map(({ kind }) => kind);
+}
+
+function findCommonestKind(faults: readonly TrialFault[]): string | undefined {
+  const groups = [...Map.groupBy(faults, ({ kind }) => kind)];
+  return groups.toSorted(([, a], [, b]) => b.length - a.length)[0]?.[0];
+}
+
 /** Kills and partitions must show their evidence. A first round without them requires its most frequent kind. */
 function listRequiredKinds(first: Round | undefined, means: ScenarioMeans): readonly string[] {
-  const primary = means.faults
-    .filter((one) => isKill(one) || isPartition(one))
-    .map(({ kind }) => kind);
+  const primary = listPrimaryKinds(means);
   if (first?.scenario !== undefined || first?.faults.some(({ kind }) => primary.includes(kind)))
     return primary;
-  const groups = [...Map.groupBy(first?.faults ?? [], ({ kind }) => kind)];
-  const [commonest] = groups.toSorted(([, a], [, b]) => b.length - a.length);
-  return commonest === undefined ? primary : [...primary, commonest[0]];
+  const commonest = findCommonestKind(first?.faults ?? []);
+  return commonest === undefined ? primary : [...primary, commonest];
+}
+
+/**
+ * Returns whether a trial can pass although no fault of this kind has an effect. Other faults may leave a
+ * kill or partition without a leader to hit, so these need not prove again that they reach the store.
+ * One required kind of the first round always remains: the most frequent in the trial.
+ */
+function decideOptional(
+  rounds: readonly Round[],
+  means: ScenarioMeans,
+  provenKinds: ReadonlySet<string>,
+): (round: Round, fault: TrialFault) => boolean {
+  const [first] = rounds;
+  const required = listRequiredKinds(first, means);
+  const isRequired = (round: Round, { kind, isOptional }: TrialFault): boolean =>
+    isOptional !== true && (round.scenario !== undefined || required.includes(kind));
+  const firstKinds = first?.faults.filter((one) => isRequired(first, one)).map(({ kind }) => kind);
+  const faults = rounds.flatMap((one) => one.faults);
+  const kept = findCommonestKind(faults.filter(({ kind }) => firstKinds?.includes(kind)));
+  const waived = listPrimaryKinds(means).filter((kind) => provenKinds.has(kind) && kind !== kept);
+  return (round, fault) => !isRequired(round, fault) || waived.includes(fault.kind);
 }
 
 /** A scenario that needs the audit comes last, because a later restart could repair its damage. */
-function chainRounds(drawn: readonly Round[], request: RoundRequest): DrawnRounds {
+function chainRounds(
+  drawn: readonly Round[],
+  request: RoundRequest,
+  provenKinds: ReadonlySet<string>,
+): DrawnRounds {
   const isAudited = ({ scenario }: Round): boolean => scenario?.needsAudit === true;
   const rounds = drawn.toSorted((a, b) => Number(isAudited(a)) - Number(isAudited(b)));
   const { context, leftNs, areFaultsNamed } = request;
   const [first] = rounds;
   // A rare kind without an effect would void the whole trial. The hunt reports such kinds instead.
   const hasOptional = !areFaultsNamed && first?.isExact === true;
-  const required = listRequiredKinds(first, context);
+  const isOptional = decideOptional(rounds, context, provenKinds);
   const lengthNs = rounds.reduce((sum, one) => sum + one.lengthNs + ROUND_GAP_NS, 0);
   let offsetNs = 0;
   const faults = rounds.flatMap((one, round) => {
@@ -326,7 +359,7 @@ function chainRounds(drawn: readonly Round[], request: RoundRequest): DrawnRound
       ...fault,
       atNs: startNs + fault.atNs,
       ...(round > 0 && { round, latestNs }),
-      ...(hasOptional && !one.scenario && !required.includes(fault.kind) && { isOptional: true }),
+      ...(hasOptional && isOptional(one, fault) && { isOptional: true }),
     }));
   });
   const loads = rounds.map(({ scenario }) => scenario?.load);

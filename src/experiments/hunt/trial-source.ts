@@ -161,6 +161,7 @@ export class TrialSource {
   readonly #audits: AuditShare;
   /** The sites of the trials that ran under the system call filter. */
   readonly #sites: RunSites[] = [];
+  readonly #provenKinds = new Set<string>();
   /** Each cluster is used once before any repeats. */
   #clusters: ClusterChoice[] = [];
   /** Whether a single node has shown that it cannot serve. */
@@ -318,6 +319,14 @@ export class TrialSource {
     const hasResult = ['passed', 'failed'].includes(classifyRunExit(exit));
     this.#needsPeers ||= options.nodes === '1' && !hasResult;
     if (record === undefined) return 0;
+    // A pass shows that each kind with an injected and required fault had an effect.
+    for (const { fault, kind, outcome } of classifyRunExit(exit) === 'passed'
+      ? record.faults
+      : []) {
+      const planned = trial.faults[fault];
+      if (outcome === 'injected' && planned !== undefined && planned.isOptional !== true)
+        this.#provenKinds.add(kind);
+    }
     this.#profile.learn(record, workloads, options);
     const sites = record.statistics && readRunSites(record);
     if (sites !== undefined) this.#sites.push(sites);
@@ -408,6 +417,7 @@ export class TrialSource {
       isCalibration: this.#drawn === 1,
       mayUseFilter: this.#drawn % 3 === 2,
       areFaultsNamed: space.nemesis !== undefined,
+      provenKinds: this.#provenKinds,
     };
   }
 

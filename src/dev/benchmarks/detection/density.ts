@@ -7,7 +7,8 @@ import { createTempDirectory, GONG_PROGRAM, ROOT } from '../../acceptance/gong.t
 import { buildGoRaftStore, GO_RAFT_TARGET } from '../../acceptance/own-stores.ts';
 import { runHunt } from './run-hunt.ts';
 
-const TARGETS: Readonly<Record<string, string>> = { 'go-raft': GO_RAFT_TARGET, etcd: 'etcd' };
+/** A hunt of etcd 3.4 would end at a published bug. */
+const TARGETS: Readonly<Record<string, string>> = { 'go-raft': GO_RAFT_TARGET, etcd: 'etcd@3.5' };
 /** A finding must outlast the benchmark. */
 const RESULTS_DIR = path.join(ROOT, 'results');
 const GOALS_MIN = 10;
