@@ -463,11 +463,14 @@ test.each([
       options,
       ...limits,
     });
-    const injected = record.faults.find(({ outcome }) => outcome === 'injected');
+    const injected = record.faults.filter(({ outcome }) => outcome === 'injected').slice(0, 1);
     const trials = Array.from({ length: 40 }, () => {
       const trial = source.drawTrial(Infinity);
-      const faults = trial.faults.map(({ kind }, fault) => ({ ...injected!, kind, fault }));
-      source.learn(trial, { exit, record: { ...record, faults }, workloads: [], seconds: 1 });
+      const faults = trial.faults.flatMap(({ kind }, fault) =>
+        injected.map((one) => ({ ...one, kind, fault })),
+      );
+      const result = { exit, finding: '', why: '', workloads: [], seconds: 1 };
+      source.learn(trial, { ...result, record: { ...record, faults } });
       return trial;
     });
     const hasOptionalPartition = ({ faults }: Trial) =>

@@ -3,6 +3,7 @@ import { leaseTtlNs } from '../../../workloads/lease.ts';
 import { wasFaultInjected } from '../../analysis/anomalies/excuses.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 import { nameNodes } from '../../clusters/launch-request.ts';
+import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { listReplaceableNodes } from '../../harness/faults/goal.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, parseDuration, SECOND } from '../../lib/duration.ts';
@@ -319,14 +320,7 @@ export class TrialSource {
     const hasResult = ['passed', 'failed'].includes(classifyRunExit(exit));
     this.#needsPeers ||= options.nodes === '1' && !hasResult;
     if (record === undefined) return 0;
-    // A pass shows that each kind with an injected and required fault had an effect.
-    for (const { fault, kind, outcome } of classifyRunExit(exit) === 'passed'
-      ? record.faults
-      : []) {
-      const planned = trial.faults[fault];
-      if (outcome === 'injected' && planned !== undefined && planned.isOptional !== true)
-        this.#provenKinds.add(kind);
-    }
+    if (classifyRunExit(exit) === 'passed') this.#recordProvenKinds(trial, record.faults);
     this.#profile.learn(record, workloads, options);
     const sites = record.statistics && readRunSites(record);
     if (sites !== undefined) this.#sites.push(sites);
@@ -345,6 +339,15 @@ export class TrialSource {
     }
     this.#search.remember([], listClusterStates(events));
     return this.#search.stateCount - before;
+  }
+
+  /** A pass shows that each kind with an injected and required fault had an effect. */
+  #recordProvenKinds({ faults }: Trial, records: readonly FaultRecord[]): void {
+    for (const { fault, kind, outcome } of records) {
+      // The faults of an audit are not in the plan.
+      const isRequired = faults[fault] !== undefined && faults[fault].isOptional !== true;
+      if (outcome === 'injected' && isRequired) this.#provenKinds.add(kind);
+    }
   }
 
   get #unitNs(): number {
