@@ -9,7 +9,7 @@ const listNames = (retainedWrites: number) =>
 
 test('a long log moves the scenario that needs a snapshot to the end, and keeps the order of the others', () => {
   const slow = 'follower-behind-snapshot';
-  const usual = listNames(1_000);
-  expect(usual.at(-1)).not.toBe(slow);
-  expect(listNames(5_000)).toEqual([...usual.filter((name) => name !== slow), slow]);
+  const defaultOrder = listNames(1_000);
+  expect(defaultOrder.at(-1)).not.toBe(slow);
+  expect(listNames(5_000)).toEqual([...defaultOrder.filter((name) => name !== slow), slow]);
 });
