@@ -378,6 +378,12 @@ export interface SnapshotTraits {
   readonly retainedWrites?: number;
 }
 
+/** The snapshots of a built-in store whose log has a configurable length in some releases. */
+export interface TunableSnapshots extends SnapshotTraits {
+  /** Returns the settings that lift `retainedWrites` in this release, or none. */
+  shortenLog(release: string): Readonly<Record<string, string>>;
+}
+
 /** The ports on which a store listens unless it is configured otherwise. */
 export interface StandardPorts {
   readonly client: number;
@@ -645,7 +651,7 @@ export interface Target {
    */
   readonly dataFiles?: readonly string[] | undefined;
   /** Without it, a hunt cannot tell whether its scenario made a node install a snapshot. */
-  readonly snapshots?: SnapshotTraits | undefined;
+  readonly snapshots?: SnapshotTraits | TunableSnapshots | undefined;
 }
 
 /** A target that Gong can start. */

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { chmodSync, readFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createDiscardingStream } from '../../dev/testing/fake-terminal.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
@@ -161,6 +161,28 @@ test('a hunt calibrates, and then gives each scenario a turn before it repeats o
   expect(trials[0]?.faults[0]).toMatchObject({ shape: 'leader', untilFailover: true });
   expect(distinct(trials, 'nodes')).toEqual(new Set(['1', '3', '5']));
 });
+
+test.each([
+  ['3.5.13', [], []],
+  ['3.5.14', [], ['etcd.server.experimental-snapshot-catchup-entries=100']],
+  ['3.7.0', [], ['etcd.server.snapshot-catchup-entries=100']],
+  ['3.7.0', ['etcd.server.snapshot-catchup-entries=4000'], []],
+])(
+  'a hunt of etcd %s with the settings %j shortens the log with %j',
+  async (release, set, added) => {
+    using project = new ScratchProject();
+    const program = project.write('etcd', `#!/bin/sh\necho 'etcd Version: ${release}'\n`);
+    chmodSync(program, 0o755);
+    const trials = await drawTrials({ target: `etcd@${program}`, set });
+    const trial = trials.find(({ rounds }) => rounds?.includes('follower-behind-snapshot'));
+    expect(trial?.options.set?.filter((one) => one.includes('catchup'))).toEqual([
+      ...set,
+      ...added,
+    ]);
+    const waitsForLongLog = trial?.faults.some(({ untilWrites = 0 }) => untilWrites > 5_000);
+    expect(waitsForLongLog).toBe(added.length === 0);
+  },
+);
 
 test('after two minutes, a single node gets its storage scenarios, also in the first cycle', async () => {
   const [options, budgetNs] = [{ target: 'etcd' }, 600 * SECOND];

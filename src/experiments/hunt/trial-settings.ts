@@ -2,6 +2,7 @@ import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import { chooseLargeShare } from '../../targets/large-values/sender.ts';
 import { splitSetting } from '../run/flag-values.ts';
 import { isWorkloadSetting } from '../run/load-flags.ts';
+import { readLocalRelease } from '../run/named-version.ts';
 import type { RunConfig } from '../run/options.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
 import type { DrawnRounds } from './rounds.ts';
@@ -38,7 +39,26 @@ export class SettingTurns {
 /** Running nodes have their own settings. */
 export function findCommonSettings(base: RunConfig): Settings {
   const { target, clusterKind } = base;
-  return withoutUserSettings(base, clusterKind.startsNodes ? target.huntSettings?.always : {});
+  if (!clusterKind.startsNodes) return {};
+  return {
+    ...withoutUserSettings(base, target.huntSettings?.always),
+    ...findShortLogSettings(base),
+  };
+}
+
+/** Returns `SnapshotTraits.retainedWrites` under the settings of a hunt. */
+export function countRetainedWrites(base: RunConfig): number {
+  const isShortened = Object.keys(findShortLogSettings(base)).length > 0;
+  return isShortened ? 0 : (base.target.snapshots?.retainedWrites ?? 0);
+}
+
+/** Gong knows the release in advance only if it chooses the program and its settings. */
+function findShortLogSettings(base: RunConfig): Settings {
+  const { name, snapshots, huntSettings } = base.target;
+  if (!base.clusterKind.runsLocalPrograms || huntSettings === undefined) return {};
+  if (snapshots === undefined || !('shortenLog' in snapshots)) return {};
+  const release = readLocalRelease(name, base.namedVersion);
+  return release === undefined ? {} : withoutUserSettings(base, snapshots.shortenLog(release));
 }
 
 /** The settings of a group depend on each other, so a user's value replaces the whole group. */

@@ -30,7 +30,7 @@ import { ScheduleSearch } from './search.ts';
 import { addTestedPoints } from './site-memory.ts';
 import type { ClusterChoice, JobLimits, SearchSpace, WorkloadChoice } from './space.ts';
 import { leaseSteps } from './scenarios/clock-step.ts';
-import { listScenarios } from './scenarios/index.ts';
+import { listScenarios, orderScenarios } from './scenarios/index.ts';
 import type { HuntScenario, ScenarioMeans } from './scenarios/scenario.ts';
 import { listClusterStates } from './states.ts';
 import { StoreProfile } from './store-profile.ts';
@@ -42,6 +42,7 @@ import {
 } from './trial-load.ts';
 import { listRounds } from './trial-rounds.ts';
 import {
+  countRetainedWrites,
   drawSettings,
   findCommonSettings,
   SettingTurns,
@@ -131,7 +132,7 @@ function describeMeans(
     mayOverlap: !mustNotOverlap(cluster, options),
     backends: listBackendRoles(options.space.base.target.roles),
     isService: options.space.base.target.servers !== undefined,
-    retainedWrites: options.space.base.target.snapshots?.retainedWrites,
+    retainedWrites: countRetainedWrites(options.space.base),
   };
 }
 
@@ -176,9 +177,9 @@ export class TrialSource {
   constructor(options: TrialSourceOptions) {
     this.#options = options;
     this.#profile = new StoreProfile(this.#declaredFailoverNs());
-    const scenarios = listScenarios(options.space.base).filter(
-      (one) => !findScenarioObstacle(one, options),
-    );
+    const { base } = options.space;
+    const usable = listScenarios(base).filter((one) => !findScenarioObstacle(one, options));
+    const scenarios = orderScenarios(usable, countRetainedWrites(base));
     this.#rounds = new RoundPlanner(scenarios, this.#search);
     this.#singleNodeRounds = new RoundPlanner(scenarios, this.#search);
     const clients =

@@ -61,6 +61,16 @@ function findProblemOfPath(program: ServerPackageSpec): string | undefined {
   return whyUnsupported(program, readVersion(program, found));
 }
 
+/** Returns the release of a built-in target's program, if this machine has the program. */
+export function readLocalRelease(
+  target: string,
+  namedVersion: string | undefined,
+): string | undefined {
+  const program = findInCatalog(target, namedVersion);
+  const found = program && findProgram(program);
+  return program && found && readVersion(program, found);
+}
+
 /** Returns a warning if the nodes run a release with which Gong has never been run. */
 export function describeUntestedRelease(
   {

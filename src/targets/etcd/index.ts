@@ -34,6 +34,7 @@ import { etcdLaunchSpec, locateEtcd } from './launch.ts';
 import { headerOf, LaunchedNodeUrls, MemberIdNameMap } from './members.ts';
 import { SUPPORTED_FUNCTIONS, SUPPORTED_MODELS, toGatewayRequest } from './requests.ts';
 import { AUTH_SETTING_NAMES, isSynced, parseSettings, resolveSettings } from './settings.ts';
+import { ETCD_SNAPSHOTS, shortenLog } from './snapshots.ts';
 import { STANDBY_STATUS_FIELD } from './standby.ts';
 import { unsyncedWeakness } from '../unsynced-weakness.ts';
 import { LockServiceClient } from './lock-service.ts';
@@ -103,8 +104,7 @@ export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls())
     },
     faults: makeMaintenanceFaults(() => access),
     dataFiles: ['member/wal/*.wal', 'member/snap/*'],
-    // A member keeps 5,000 entries before its last snapshot.
-    snapshots: { logPattern: /"applied snapshot"/, retainedWrites: 5_100 },
+    snapshots: { ...ETCD_SNAPSHOTS, shortenLog },
     fatalPatterns: FATAL_LOG_PATTERNS,
     // The read mode also applies to read-only transactions, but not to lock operations.
     promises: ({ readMode, model, settings, controlsNodes }) => ({

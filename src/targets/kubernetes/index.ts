@@ -4,6 +4,7 @@ import type { ConsistencyPromise, LaunchableTarget, Target } from '../../contrac
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { makeEtcdTarget } from '../etcd/index.ts';
+import { ETCD_SNAPSHOTS } from '../etcd/snapshots.ts';
 import { BASIC_FOOTPRINT, extendFullStorePattern } from '../footprint.ts';
 import { loadRunningCluster, type RunningCluster } from './access.ts';
 import type { ApiServer } from './api.ts';
@@ -61,7 +62,7 @@ export function makeKubernetesTarget(): Target & LaunchableTarget {
     },
     fatalPatterns: [...FATAL_LOG_PATTERNS, ...(etcd.fatalPatterns ?? [])],
     dataFiles: etcd.dataFiles,
-    snapshots: etcd.snapshots,
+    snapshots: ETCD_SNAPSHOTS,
     isHeavy: true,
     startNsMax: 90 * SECOND,
     nodesDefault: (settings) => parseSettings(settings).etcdMembers + DEFAULT_API_SERVER_COUNT,

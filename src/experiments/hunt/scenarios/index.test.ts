@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { makeRaftTarget } from '../../../targets/raft/index.ts';
-import { listScenarios } from './index.ts';
+import { listScenarios, orderScenarios } from './index.ts';
 
 const listNames = (retainedWrites: number) =>
-  listScenarios({
-    target: { ...makeRaftTarget(), snapshots: { logPattern: /snapshot/, retainedWrites } },
-  }).map(({ name }) => name);
+  orderScenarios(listScenarios({ target: makeRaftTarget() }), retainedWrites).map(
+    ({ name }) => name,
+  );
 
 test('a long log moves the scenario that needs a snapshot to the end, and keeps the order of the others', () => {
   const slow = 'follower-behind-snapshot';

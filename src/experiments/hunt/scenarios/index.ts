@@ -52,7 +52,7 @@ export const HUNT_SCENARIOS: readonly HuntScenario[] = [
   leaseSteps,
 ];
 
-/** Returns the scenarios that suit a target, in the order of their first turns. */
+/** Returns the scenarios that suit a target. */
 export function listScenarios({
   target,
   promise,
@@ -61,9 +61,16 @@ export function listScenarios({
   readonly promise?: ConsistencyPromise;
 }): readonly HuntScenario[] {
   const hasSteadyLeases = promise?.leases !== undefined && promise.leases.followWallClock !== true;
-  const hasLongLog = (target.snapshots?.retainedWrites ?? 0) > LONG_LOG_WRITES;
+  return [...listForArchitecture(target), ...(hasSteadyLeases ? [leaseSteps] : [])];
+}
+
+/** Returns the scenarios in the order of their first turns. See `SnapshotTraits.retainedWrites`. */
+export function orderScenarios(
+  scenarios: readonly HuntScenario[],
+  retainedWrites: number,
+): readonly HuntScenario[] {
+  const hasLongLog = retainedWrites > LONG_LOG_WRITES;
   const rank = (one: HuntScenario): number => Number(hasLongLog && one.needsSnapshot === true);
-  const scenarios = [...listForArchitecture(target), ...(hasSteadyLeases ? [leaseSteps] : [])];
   return scenarios.toSorted((a, b) => rank(a) - rank(b));
 }
 
