@@ -69,17 +69,21 @@ export function checkVictimsWereDown(fault: InjectedFault): string | undefined {
   return hasFailed ? undefined : describeNoEffect('fail or time out', fault);
 }
 
+const UNNOTICED_CUT_HINT =
+  '; send all traffic between nodes to the addresses in peers, or, if the nodes redirect clients or respond without their peers, declare answersAlone in the target';
+
 /** Returns the message for a fault that affected none of the operations sent to its victims. */
 export function describeNoEffect(
   what: string,
-  { victimOperations, victims }: InjectedFault,
+  { victimOperations, victims, effects }: InjectedFault,
 ): string {
   const { ok } = victimOperations;
   const expected = `expected an operation on the victims to ${what}`;
   return ok === 0
     ? `${expected}, but none was sent: use more clients (--concurrency) than nodes`
     : `${expected}, but all ${ok} succeeded although ${victims.join(', ')} should have been ` +
-        'unavailable: the fault had no effect, see the node logs; if the nodes redirect clients or respond without their peers, declare answersAlone in the target';
+        'unavailable: the fault had no effect, see the node logs' +
+        (effects.includes('cuts-links') ? UNNOTICED_CUT_HINT : '');
 }
 
 /** Returns a message if the victims serve clients but had no operation during the fault. */

@@ -30,6 +30,8 @@ export interface VictimOperationCounts {
   readonly delayed?: number;
   /** The operations that started and succeeded during the fault, which a stopped node cannot do. */
   readonly answered?: number;
+  /** Those of `answered` that changed the store. */
+  readonly written?: number;
   /** For a slow link, the operations that waited at least the link delay during the fault. */
   readonly slowed?: number;
 }

@@ -13,3 +13,12 @@ test('the terminal and the page count the same faults, including those of a fail
   for (const output of [text, await renderStoredHuntPage(directory)])
     expect(output).toMatch(/all trials:? +4 × kill[^]*passed faults:? +kill 2/);
 });
+
+test('the summary says how many passed faults showed evidence, unless all did', async () => {
+  using project = new ScratchProject();
+  const { result } = readHunt(await writeHunt(project.root, 11, 'failed', { faults: { kill: 5 } }));
+  const summarize = (effectiveFaults: number) =>
+    describeHuntResult({ ...result, effectiveFaults }, createDiscardingStream());
+  expect(summarize(3)).toContain('kill 5; 3 with evidence');
+  expect(summarize(5)).not.toContain('with evidence');
+});

@@ -72,7 +72,7 @@ function joinNames(names: readonly string[], itemsMax: number): string {
 
 /** Lists the workloads and faults of the passed trials, after the faults of all trials if those differ. */
 export function buildCoverageNotes(
-  { trials, trialLog, workloads, faults }: HuntResult,
+  { trials, trialLog, workloads, faults, effectiveFaults = Infinity }: HuntResult,
   itemsMax: number = Infinity,
 ): Block {
   const listCounts = (counts: HuntResult['faults']): string =>
@@ -82,8 +82,13 @@ export function buildCoverageNotes(
     ) || 'none';
   const haveAllPassed = trials.passed > 0 && trials.failed + trials.inconclusive === 0;
   const notes: Note[] = haveAllPassed ? [] : [['all trials', describeInjectedFaults(trialLog)]];
+  const injected = Object.values(faults).reduce((sum, count) => sum + count, 0);
+  const effective = effectiveFaults < injected ? `; ${effectiveFaults} with evidence` : '';
   if (trials.passed > 0)
-    notes.push(['passed workloads', listCounts(workloads)], ['passed faults', listCounts(faults)]);
+    notes.push(
+      ['passed workloads', listCounts(workloads)],
+      ['passed faults', listCounts(faults) + effective],
+    );
   return { type: 'notes', notes, labelWidth: 18 };
 }
 

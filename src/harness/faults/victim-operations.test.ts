@@ -94,6 +94,22 @@ const operation = (node: string, invokedNs: number, completedNs: number) => ({
   completion: ok(node),
 });
 
+test.each([
+  [false, 700, 1],
+  [true, 700, 0],
+  [true, 400, 1],
+])(
+  'if a victim has acknowledged a write (%s), a wait from %i until the heal at 1000 counts %i times',
+  (isWrite, invokedNs, delayed) => {
+    const windows = new VictimOperationCounter();
+    windows.faultStarted(0, { victims: [nodeId('n1')], startedNs: 0 });
+    windows.record(operation('n1', 10, 20), isWrite);
+    windows.faultHealed(0, 1_000);
+    windows.record(operation('n1', invokedNs, 1_010), true);
+    expect(windows.counts(0).victims).toMatchObject({ written: Number(isWrite), delayed });
+  },
+);
+
 test('an operation counts as slowed when it spent at least the added delay within the fault', () => {
   const windows = new VictimOperationCounter();
   windows.faultStarted(0, { victims: [nodeId('n1')], startedNs: 100, delayNs: 50 });

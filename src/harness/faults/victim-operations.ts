@@ -19,6 +19,7 @@ const ZERO_COUNTS: VictimCounts = {
   leaked: 0,
   delayed: 0,
   answered: 0,
+  written: 0,
   slowed: 0,
 };
 
@@ -168,14 +169,16 @@ function countOperation(
   const { invokedNs, completedNs, node } = operation;
   if (invokedNs >= counted.healedNs || completedNs < counted.startedNs) return;
   counted.contactedNodes.add(node);
+  const isWriteInside =
+    isAcknowledgedWrite && invokedNs >= counted.startedNs && completedNs < counted.healedNs;
   if (!counted.victims.has(node)) {
     counted.others++;
     if (operation.completion.type !== 'ok' || hasWaitedLong(counted, operation))
       counted.otherAffected++;
-    if (isAcknowledgedWrite && invokedNs >= counted.startedNs && completedNs < counted.healedNs)
-      counted.otherWrites++;
+    if (isWriteInside) counted.otherWrites++;
     return;
   }
+  if (isWriteInside) counted.counts.written++;
   if (invokedNs >= counted.startedNs) countSentOperation(counted, operation);
   if (wasDelayedByFault(counted, operation)) counted.counts.delayed++;
   if (timeInFlightUnderFaultNs(counted, operation) >= counted.delayNs) counted.counts.slowed++;
@@ -202,7 +205,11 @@ function wasDelayedByFault(counted: FaultWithCounts, operation: FinishedOperatio
   const { invokedNs, completedNs, completion } = operation;
   const isAnsweredInside = completion.type === 'ok' && completedNs < healedNs;
   const isCountedAlready = completion.type !== 'ok' && invokedNs >= startedNs;
-  return !isAnsweredInside && !isCountedAlready && hasWaitedLong(counted, operation);
+  if (isAnsweredInside || isCountedAlready) return false;
+  // If the victims still acknowledge writes, a shorter wait is probably a slow response at the heal.
+  return counted.counts.written > 0
+    ? timeInFlightUnderFaultNs(counted, operation) >= (healedNs - startedNs) / 2
+    : hasWaitedLong(counted, operation);
 }
 
 function hasWaitedLong(counted: FaultWithCounts, operation: FinishedOperation): boolean {

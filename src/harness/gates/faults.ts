@@ -2,6 +2,7 @@ import type { EvidenceRequirement, InjectedFault } from '../../contracts/evidenc
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { defined } from '../../lib/assert.ts';
 import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
+import { findBypassedCut } from './bypassed-cuts.ts';
 import { checkGate, type GateResult, hasFailed } from './result.ts';
 
 /** The kinds of evidence that the faults of a run may be required to show, by name. */
@@ -39,6 +40,7 @@ export function checkFaultGates(input: FaultGateInput): readonly GateResult[] {
   const excused = findToleratedSkips(input);
   const effective = input.faults.filter((one) => wasEffective(one, input));
   const shownKinds = new Set(effective.map(({ kind }) => kind));
+  const bypassed = findBypassedCut(listIsolatingCuts(input), input.faults);
   return input.faults.flatMap((record) => {
     if (excused.has(record)) return [];
     const results = checkFaultEvidence(record, input, false);
@@ -48,6 +50,7 @@ export function checkFaultGates(input: FaultGateInput): readonly GateResult[] {
       promise?.isScheduled === true ||
       (record.outcome === 'injected' &&
         listRequiredEvidence(record, input.evidence).some(({ mayBeIdle }) => mayBeIdle));
+    if (record === bypassed && !isOptional) return results;
     if (!(mayOverlap || isScheduled) || !results.some(hasFailed)) return results;
     // An overlapping fault may hit nodes that are already down, and victims that a schedule names
     // may be idle. Such a fault passes no gate, and one effective fault per kind suffices.
@@ -60,6 +63,16 @@ export function checkFaultGates(input: FaultGateInput): readonly GateResult[] {
     shownKinds.add(record.kind);
     return results.filter(hasFailed);
   });
+}
+
+function listIsolatingCuts({ faults, evidence }: FaultGateInput): readonly InjectedFault[] {
+  return faults
+    .filter((one) => one.outcome === 'injected')
+    .filter((one) =>
+      listRequiredEvidence(one, evidence).some(
+        ({ isOfCut, service }) => isOfCut === true && service === 'gone',
+      ),
+    );
 }
 
 /** Returns whether data crossed a cut or a wiped node stayed empty. No other fault explains that. */

@@ -65,6 +65,35 @@ test('a failed, timed-out or delayed operation is evidence of a partition', () =
   }
 });
 
+describe('an overlapping cut whose sides both acknowledged writes', () => {
+  const bypassed = { ...cut, otherWrites: 9, victimOperations: { ...untouched, written: 9 } };
+  const later = { ...cut, startedNs: 10e9, healedNs: 10.2e9 };
+  const waited = { ...later, victimOperations: { ...untouched, delayed: 1 } };
+  const kill: Injected = {
+    ...completeFault,
+    required: [],
+    effects: ['may-restart-node'],
+    healedNs: 9e9,
+  };
+
+  test.each<[string, string, Injected[]]>([
+    ['fails', 'held traffic', [{ ...later, required: ['links-cut'] }]],
+    ['fails', 'a wait in a short cut', [waited]],
+    ['fails', 'failures after a kill', [kill, later]],
+    ['passes', 'failures in another cut', [later]],
+    ['passes', 'a wait in a long cut', [{ ...waited, healedNs: 12e9 }]],
+  ])('%s beside %s', (result, _, others) => {
+    const faults = [bypassed, ...others].map((one, fault) => ({ ...one, fault }));
+    const promises = faults.map(({ kind }) => ({
+      spec: kind,
+      hitsLeader: false,
+      mayOverlap: true,
+    }));
+    const gates = failures(bypassed, { faults, promises }).map(({ gate }) => gate);
+    expect(gates).toEqual(result === 'fails' ? ['fault-1-cut-off-side'] : []);
+  });
+});
+
 test.each<[string, Partial<Injected>, RegExp]>([
   [
     'all operations succeeded, even if through the leader',
