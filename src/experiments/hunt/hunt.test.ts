@@ -184,6 +184,22 @@ test.each([
   },
 );
 
+test('the operations of a store accompany some turns of a scenario, and are optional there', async () => {
+  const trials = await drawTrials({ target: 'etcd', nodes: '3' });
+  const listOperations = (name: string) =>
+    trials.flatMap(({ rounds = [], faults }) =>
+      rounds.includes(name)
+        ? [faults.filter(({ round = 0, shape }) => rounds[round] === name && shape === 'custom')]
+        : [],
+    );
+  const [first, second] = listOperations('crash-points');
+  expect(new Set(first?.map(({ isOptional }) => isOptional))).toEqual(new Set([true]));
+  expect(second).toEqual([]);
+  expect(listOperations('deposed-leader')[0]).toEqual([]);
+  for (const name of ['lagging-follower', 'lease-steps'])
+    expect(listOperations(name)[0]).toEqual([]);
+});
+
 test('after two minutes, a single node gets its storage scenarios, also in the first cycle', async () => {
   const [options, budgetNs] = [{ target: 'etcd' }, 600 * SECOND];
   const space = await spaceOf(options);

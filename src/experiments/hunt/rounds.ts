@@ -6,7 +6,15 @@ import {
   type ScenarioMeans,
   ScenarioSchedule,
 } from './scenarios/scenario.ts';
-import { isKill, isPartition, needsFilter, separateOutages, type TrialFault } from './schedules.ts';
+import {
+  drawStoreOperations,
+  fitToLimits,
+  isKill,
+  isPartition,
+  needsFilter,
+  separateOutages,
+  type TrialFault,
+} from './schedules.ts';
 import type { ScheduleSearch } from './search.ts';
 import type { Trial } from './trial.ts';
 
@@ -191,7 +199,9 @@ export class RoundPlanner {
       // A scenario that needs more time than is left draws no faults.
       if (faults.length === 0 || !canShareTrial(earlier[0] ?? round, round)) continue;
       this.#agenda = this.#agenda.filter((one) => one !== scenario);
-      return round;
+      // An operation may keep a scenario from its goal, so every second cycle has none.
+      const isPlain = isCalibration || this.#cycle % 2 === 1 || scenario.runsAlone === true;
+      return isPlain ? round : addStoreOperations(round, context, random);
     }
     return undefined;
   }
@@ -220,6 +230,22 @@ export class RoundPlanner {
     const [isFiltered, lengthNs] = [usesFilter(faults, context), findEndNs(faults)];
     return { scenario: undefined, faults, isExact, isClassic: false, isFiltered, lengthNs };
   }
+}
+
+/**
+ * Runs the store's own operations during a scenario, so that a crash point can hit a compaction, for
+ * example. Without a leader, an operation that blocks a key could be mistaken for a failover.
+ */
+function addStoreOperations(
+  round: Round,
+  context: RoundRequest['context'],
+  random: SeededRandomGenerator,
+): Round {
+  if (!context.hasLeader || !context.mayOverlap) return round;
+  const limits = { ...context.limits, endNs: round.lengthNs };
+  const operations = fitToLimits(drawStoreOperations(limits, random), limits);
+  const faults = [...round.faults, ...operations.map((one) => ({ ...one, isOptional: true }))];
+  return { ...round, faults: faults.toSorted((a, b) => a.atNs - b.atNs) };
 }
 
 function separateFaults(

@@ -126,14 +126,23 @@ export function drawSchedule(
       atNs += fault.durationNs + drawGap(unitNs);
     }
   }
+  return fitToLimits([...faults, ...drawStoreOperations(limits, random, drawGap)], limits);
+}
+
+/** The store's own operations run all the time, so that the other faults interrupt them. */
+export function drawStoreOperations(
+  limits: ScheduleLimits,
+  random: SeededRandomGenerator,
+  drawGap = (): number => drawLogUniform(GAP_UNITS, random) * limits.unitNs,
+): readonly TrialFault[] {
   const custom = { ...limits, faults: limits.faults.filter(isCustom) };
-  // The store's own operations run all the time, so that the other faults interrupt them.
+  const faults: TrialFault[] = [];
   for (let atNs = FIRST_TRIAL_FAULT_NS; custom.faults.length > 0 && atNs < limits.endNs;) {
     const fault = drawFault(custom, atNs + random.float() * drawGap(), random);
     faults.push(fault);
     atNs = fault.atNs + fault.durationNs;
   }
-  return fitToLimits(faults, limits);
+  return faults;
 }
 
 /** Adds, removes, moves or replaces a few faults of a schedule. */

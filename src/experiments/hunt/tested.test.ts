@@ -71,3 +71,9 @@ test('a follower is behind a snapshot only if it has installed one after its fau
   expect(judgeWith()).toBe(false);
   expect(judgeWith({ node: 'n1', atNs: 0 }, { node: 'n3', atNs: 3 })).toBe(false);
 });
+
+test('the operations of a store do not count towards the goal of a scenario', () => {
+  const four = Array.from({ length: 4 }, () => cut(9));
+  expect(hasReached('storm', ...four, cut(9, { shape: 'one' }))).toBe(true);
+  expect(hasReached('storm', ...four, cut(9, { shape: 'custom', required: [] }))).toBe(false);
+});

@@ -41,7 +41,8 @@ export function judgeScenarios(
     const scenario = HUNT_SCENARIOS.find((one) => one.name === name);
     const hasStarted = round === 0 || records.some(({ outcome }) => outcome !== 'skipped');
     if (scenario === undefined || !hasStarted) return [];
-    const faults = selectEffectiveFaults(records, record);
+    // The operations of the store only accompany a scenario.
+    const faults = selectEffectiveFaults(records, record).filter(({ shape }) => shape !== 'custom');
     const hasReachedGoal = scenario.hasReachedGoal({ faults, audit, snapshots });
     return { name: scenario.name, hasReachedGoal };
   });

@@ -62,6 +62,7 @@ export const clockStep: HuntScenario = {
 export const leaseSteps: HuntScenario = {
   name: 'lease-steps',
   load: 'any',
+  runsAlone: true,
   findMissingMeans(means) {
     if (means.leaseNs === undefined) return 'the workload lease';
     return findClockKind(means) === undefined ? 'clock steps' : undefined;

@@ -19,6 +19,7 @@ export function drawMissedWrites({ context, random }: ScenarioSchedule): number 
 export const laggingFollower: HuntScenario = {
   name: 'lagging-follower',
   load: 'writes',
+  runsAlone: true,
   findMissingMeans: (means) => findMissingIsolation(means, 'follower'),
   draw(schedule) {
     const kinds = [schedule.vary(isKill, isPartition, isPause), isPartition, isKill, isPause];

@@ -79,6 +79,8 @@ export interface HuntScenario {
   readonly needsAudit?: true;
   /** Whether the goal includes a snapshot that a node has installed. */
   readonly needsSnapshot?: true;
+  /** Whether the operations of the store could hide the bugs that the scenario exposes. */
+  readonly runsAlone?: true;
   /** Returns what the scenario lacks in this cluster, such as `partitions`. */
   findMissingMeans(means: ScenarioMeans): string | undefined;
   draw(schedule: ScenarioSchedule): readonly TrialFault[];
