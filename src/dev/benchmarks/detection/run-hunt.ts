@@ -1,6 +1,7 @@
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
-import { formatProcessResult, hasJsonResult, startProcess } from '../../acceptance/gong.ts';
+import { formatProcessResult, hasJsonResult, ROOT, startProcess } from '../../acceptance/gong.ts';
 
 /**
  * Runs `gong hunt` of any version.
@@ -13,11 +14,21 @@ export async function runHunt(
   flags: readonly string[],
   options: { readonly id: string; readonly env: NodeJS.ProcessEnv },
 ): Promise<HuntResult> {
-  const args = [path.resolve(program), 'hunt', ...flags, '--json'];
+  const own = flags.map((one, i) =>
+    flags[i - 1] === '--target' ? findOwnTarget(program, one) : one,
+  );
+  const args = [path.resolve(program), 'hunt', ...own, '--json'];
   const ended = await startProcess(args, options).ended;
   const result: HuntResult | undefined = hasJsonResult(ended.stdout)
     ? JSON.parse(ended.stdout)
     : undefined;
   if (result === undefined || result.exit >= 64) throw new Error(formatProcessResult(ended));
   return result;
+}
+
+/** An older version refuses the newer members of a target file, so it gets the copy in its own checkout. */
+function findOwnTarget(program: string, target: string): string {
+  if (!path.isAbsolute(target)) return target;
+  const copy = path.resolve(program, '../../..', path.relative(ROOT, target));
+  return existsSync(copy) ? copy : target;
 }
