@@ -2,6 +2,7 @@ import { copyFileSync, chmodSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
 import type { RunJson } from '../../../report/json.ts';
+import { locateEtcd } from '../../../targets/etcd/launch.ts';
 import { USER_HISTORIES_DIR } from '../../testing/needs.ts';
 import { createTempDirectory, gong, type ProcessResult } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
@@ -99,9 +100,12 @@ export const etcdMaintenance: Scenario = {
     must((snapshot?.reached ?? 0) > 0, JSON.stringify(snapshot));
 
     const imitation = path.join(directory.path, 'etcd');
-    copyFileSync(`${CASES_DIR}/platforms/etcd-3.7.sh`, imitation);
+    copyFileSync(new URL('../testdata/etcd-3.7.sh', import.meta.url), imitation);
     chmodSync(imitation, 0o755);
-    const env = { PATH: `${directory.path}:${process.env['PATH']}` };
+    const env = {
+      PATH: `${directory.path}:${process.env['PATH']}`,
+      IMITATING_ETCD: locateEtcd('3.5'),
+    };
     await run(0, 'run --target kubernetes --rate 30/s --duration 10s --no-html', env);
     log(
       readFileSync(path.join(directory.path, 'results/latest/summary.md'), 'utf8').split(
