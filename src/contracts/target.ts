@@ -379,7 +379,7 @@ export interface SnapshotTraits {
 }
 
 /** The snapshots of a built-in store whose log has a configurable length in some releases. */
-export interface TunableSnapshots extends SnapshotTraits {
+export interface ConfigurableSnapshots extends SnapshotTraits {
   /** Returns the settings that lift `retainedWrites` in this release, or none. */
   shortenLog(release: string): Readonly<Record<string, string>>;
 }
@@ -651,7 +651,7 @@ export interface Target {
    */
   readonly dataFiles?: readonly string[] | undefined;
   /** Without it, a hunt cannot tell whether its scenario made a node install a snapshot. */
-  readonly snapshots?: SnapshotTraits | TunableSnapshots | undefined;
+  readonly snapshots?: SnapshotTraits | ConfigurableSnapshots | undefined;
 }
 
 /** A target that Gong can start. */
