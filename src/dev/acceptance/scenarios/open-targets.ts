@@ -85,13 +85,16 @@ export const etcdMaintenance: Scenario = {
     requireText(advice, /dataFiles/);
     // Only the log has checksums. With a damaged database file, etcd may serve wrong data.
     const shapes = isShort ? ['bit-flip'] : ['bit-flip', 'truncate'];
-    const faults = `compact,defragment,${shapes.map((one) => `damage:${one}=member/wal/*.wal`).join()}`;
-    const { stdout } = await run(
-      0,
-      `run --target etcd@3.5 --nodes 3 --nemesis ${faults} --nemesis-interval 3s --rate 100/s --concurrency 60 --duration ${isShort ? 20 : 60}s --no-html --json`,
-    );
-    const result: RunJson = JSON.parse(stdout);
-    log(result.faults.map(({ kind }) => kind).join(', '));
+    // A damaged member may stay down, and no further fault starts then. Each shape therefore has its own run.
+    const damages = shapes.map((one) => `damage:${one}=member/wal/*.wal`);
+    for (const faults of ['compact,defragment', ...damages]) {
+      const { stdout } = await run(
+        0,
+        `run --target etcd@3.5 --nodes 3 --nemesis ${faults} --nemesis-interval 3s --rate 100/s --concurrency 60 --duration 15s --no-html --json`,
+      );
+      const result: RunJson = JSON.parse(stdout);
+      log(result.faults.map(({ kind }) => kind).join(', '));
+    }
     if (isShort) return;
 
     const hunt = await run(0, 'hunt --target etcd@3.5.30 --nodes 3 --budget 3m --json');
