@@ -1,12 +1,12 @@
 import type { InjectedFault } from '../../contracts/evidence.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { SECOND } from '../../lib/duration.ts';
+import { FINAL_RECOVERY_NS } from '../faults/plan.ts';
 
 /** Fewer writes may have needed no node on the other side. */
 const BYPASSING_WRITES_MIN = 3;
 /** On a busy machine, a slow response can span a shorter cut. */
 const CONCLUSIVE_CUT_NS_MIN = SECOND;
-const RESTART_NS = 2 * SECOND;
 
 /**
  * Returns a cut whose sides both kept acknowledging writes, unless another cut clearly blocked clients.
@@ -44,6 +44,6 @@ function overlapsOutage(cut: InjectedFault, faults: readonly FaultRecord[]): boo
       one.outcome === 'injected' &&
       (one.effects.includes('may-restart-node') || one.effects.includes('may-pause-node')) &&
       one.startedNs < cut.healedNs &&
-      cut.startedNs < one.healedNs + RESTART_NS,
+      cut.startedNs < one.healedNs + FINAL_RECOVERY_NS,
   );
 }
