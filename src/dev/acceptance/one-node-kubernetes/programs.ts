@@ -55,7 +55,9 @@ export async function fetchKubernetesPrograms(
   const files: Record<string, string> = {};
   for (const [command, name] of Object.entries(CONDA_PACKAGE_BY_COMMAND)) {
     const sources = [{ type: 'conda', package: name, isSelfContained: true }] as const;
-    const program = { target: command, version: '1.34', command, sources };
+    // kubectl has no flag --version.
+    const hidesVersion = command === 'kubectl';
+    const program = { target: command, version: '1.34', command, sources, hidesVersion };
     files[command] = await fetchProgram(program, { onProgress });
   }
   return files;
