@@ -1,4 +1,5 @@
 import { findStartedKind } from '../experiments/run/cluster-kinds/index.ts';
+import { requireSupportedPlatform } from '../experiments/run/platform.ts';
 import { hasCaller } from './output.ts';
 import { forwardSignals } from './signals.ts';
 import { type GivenOptions, DEFAULT_RUN_FLAGS } from '../lib/options/values.ts';
@@ -18,6 +19,7 @@ export async function enterNamespaces(
   const flags = { ...DEFAULT_RUN_FLAGS, ...options };
   const namespaces = findStartedKind(flags)?.namespaces;
   if (flags.dryRun === true || namespaces === undefined || namespaces.isInside()) return;
+  requireSupportedPlatform(flags);
   if (isSingleRun && flags.from !== undefined) {
     const { listWorkloadNames, readRunConfig } = await import('../experiments/run/options.ts');
     const { readWorkloadList } = await import('../experiments/run/mixed-config.ts');

@@ -24,6 +24,7 @@ import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { describeForClients, withRenamedFunctions } from '../../targets/renamed-functions.ts';
 import { requireSeparateNodes } from '../../targets/start-command.ts';
 import { withUniqueStepKeys } from '../../targets/step-keys.ts';
+import { requireSupportedPlatform } from './platform.ts';
 import { selectClusterKind } from './cluster-kinds/index.ts';
 import type { ClusterKind } from './cluster-kinds/kind.ts';
 import { adaptKindToTarget } from './cluster-kinds/local.ts';
@@ -96,6 +97,7 @@ export async function loadSystemUnderTest(
   fromServers: Readonly<Record<string, string>> = {},
   sharedKeyPrefix?: string,
 ): Promise<SystemUnderTest> {
+  requireSupportedPlatform(flags);
   const listed = readEndpoints(flags);
   const requested = await selectClusterKind(flags, listed);
   const hookTimeoutNs = parseDurationFlag('--hook-timeout', flags.hookTimeout);
@@ -274,15 +276,6 @@ function requireLaunchableTarget(
   kind: ClusterKind,
   { target, isUserTarget }: FoundTarget,
 ): void {
-  // Signals to process groups fail silently there, so no kill or pause would take effect.
-  if (process.platform === 'win32' && kind.startsNodes) {
-    throw usageError({
-      code: 'GONG-E980',
-      what: 'Gong cannot start nodes on Windows',
-      why: 'its faults need the signals and process groups of Linux or macOS',
-      fix: 'run Gong in WSL 2 (https://learn.microsoft.com/windows/wsl/install)',
-    });
-  }
   kind.requireTarget?.(target, isUserTarget);
   if (kind.runsLocalPrograms && target.launch === undefined) {
     throw usageError({
