@@ -97,7 +97,7 @@ async function printIsolationVerdict(
   subject: CheckedFileContext,
 ): Promise<ExitCode> {
   const { file } = subject;
-  const { result, remarks, byModel, elapsedNs } = analysis;
+  const { result, remarks, byModel, readNs, elapsedNs } = analysis;
   const { isolationJson } = await import('./isolation-json.ts');
   const line = isolationJson(file, analysis, remarks);
   if (analysis.isBrokenByNil === true) process.stderr.write(formatNilReadWarning(file));
@@ -115,7 +115,7 @@ async function printIsolationVerdict(
       : remarks;
     process.stdout.write(
       formatForTerminal(
-        `${file}\n${formatIsolationResult(result, { elapsedNs, notes })}`,
+        `${file}\n${formatIsolationResult(result, { readNs, elapsedNs, notes })}`,
         process.stdout,
       ),
     );

@@ -1,5 +1,5 @@
 import type { IsolationResult } from '../../../checker/index.ts';
-import { formatDuration } from '../../lib/duration.ts';
+import { formatCheckTime } from '../text/check-time.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { formatTolerance } from '../../results/run-isolation.ts';
 import { drawCycleAsText } from './picture.ts';
@@ -18,11 +18,15 @@ const DIAGRAM_WIDTH_COLUMNS = 76;
 
 export function formatIsolationResult(
   result: IsolationResult,
-  options: { readonly elapsedNs?: number; readonly notes?: readonly string[] } = {},
+  options: {
+    readonly readNs?: number;
+    readonly elapsedNs?: number;
+    readonly notes?: readonly string[];
+  } = {},
 ): string {
-  const { elapsedNs, notes = [] } = options;
-  const ending = result.valid === 'unknown' ? 'stopped after' : 'decided in';
-  const time = elapsedNs === undefined ? '' : ` · ${ending} ${formatDuration(elapsedNs)}`;
+  const { readNs = 0, elapsedNs, notes = [] } = options;
+  const { valid } = result;
+  const time = elapsedNs === undefined ? '' : ` · ${formatCheckTime({ valid, readNs, elapsedNs })}`;
   const lines = [
     `${isolationHeadline(result)}  ${result.isolation}${result.valid === true ? formatTolerance(result) : ''}`,
     ...indent([

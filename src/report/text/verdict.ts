@@ -19,6 +19,7 @@ import {
   type UndecidedReason,
   failuresInOrder,
 } from '../../results/verdict.ts';
+import { formatCheckTime } from './check-time.ts';
 import { formatTable } from './table.ts';
 import { describeShortageLines } from './write-shortage.ts';
 
@@ -83,7 +84,7 @@ function formatCheckSummary(verdict: JudgeVerdict): string {
       `${verdict.crashed} with unknown outcome`,
     `${plural(keys.total, 'key')}: ${keys.valid} valid, ` +
       `${keys.invalid} invalid, ${keys.unknown} unknown`,
-    `${verdict.valid === 'unknown' ? 'stopped after' : 'decided in'} ${formatDuration(verdict.elapsedNs)}`,
+    formatCheckTime(verdict),
   ];
   if (verdict.evidenceNs >= SECOND) {
     parts.push(`including ${formatDuration(verdict.evidenceNs)} for the explanation`);
