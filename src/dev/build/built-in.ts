@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { build, type Metafile } from 'esbuild';
+import { build, type Metafile, type Plugin } from 'esbuild';
 
 /** A dependency that is bundled into Gong's package instead of being installed. */
 export interface BundledDependency {
@@ -22,6 +22,16 @@ import { fileURLToPath as __fileURLToPath } from 'node:url';
 const require = __createRequire(import.meta.url);
 const __filename = __fileURLToPath(import.meta.url);
 const __dirname = __fileURLToPath(new URL('.', import.meta.url));`;
+
+/** Node.js warns about `new Buffer` outside node_modules, and so in the bundle of a clone. */
+const BUFFER_CONSTRUCTOR_PLUGIN: Plugin = {
+  name: 'buffer-constructor',
+  setup(bundler) {
+    bundler.onLoad({ filter: /byline\.js$/ }, (file) => ({
+      contents: readFileSync(file.path, 'utf8').replaceAll('new Buffer(line', 'Buffer.from(line'),
+    }));
+  },
+};
 
 /**
  * Bundles the used exports of a package into one file, and writes the licences of its contents
@@ -48,6 +58,7 @@ export async function writeDependencyBundle(
     external: [...builtIn.optional],
     loader: { '.node': 'empty' },
     banner: { js: COMMONJS_BANNER },
+    plugins: [BUFFER_CONSTRUCTOR_PLUGIN],
     logLevel: 'error',
     metafile: true,
   });
