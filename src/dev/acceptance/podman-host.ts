@@ -82,6 +82,8 @@ export async function startPodmanHost(
     tags.set(name, tag);
   }
   await run(START_SCRIPT);
+  // The images were built from the sources. The bundle would request other tags.
+  await run('export GONG_USE_DIST=0');
   const owned = stack.move();
   return { tags, run, [Symbol.asyncDispose]: () => owned.disposeAsync() };
 }
