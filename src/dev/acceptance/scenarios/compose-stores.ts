@@ -119,13 +119,14 @@ async function testStack(stack: StoreStack, { isShort, id, log }: ScenarioContex
   await using other = isShort ? undefined : await startUserStack(engine, cwd);
   const describeOther = async (): Promise<string> =>
     `${await stack.describe(claimed.ports)}, ${await other?.describeProcesses()}`;
+  let lastState = '';
   if (other !== undefined)
-    await waitUntil('the other stack to serve', WAIT_MS, () =>
-      stack.describe(claimed.ports).then(
-        (state) => state === untouched,
-        () => false,
-      ),
-    );
+    await waitUntil('the other stack to serve', WAIT_MS, async () => {
+      const state = await stack.describe(claimed.ports).catch(String);
+      if (state !== lastState) log(`${target}: the other stack reports ${state}`);
+      lastState = state;
+      return state === untouched;
+    });
   const before = other && (await describeOther());
 
   // Without a failover, Redis responds so fast that only a closed loop has concurrent operations.
