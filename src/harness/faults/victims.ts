@@ -57,7 +57,7 @@ export async function chooseVictims(
   }
 }
 
-/** See `NemesisShape.replaceIfIdle`. Keeps the fault if the other links are idle too. */
+/** See `NemesisShape.replaceIfIdle`. Keeps the fault unless the other links are more likely to be used. */
 async function avoidIdleLinks(
   { shape, nemesis }: PlannedFaultWithNemesis,
   resolved: ResolvedFault,
@@ -78,7 +78,9 @@ async function avoidIdleLinks(
     await clock.sleep(VICTIM_CHOICE_RETRY_NS, signal);
     if ((await countBytes(resolved)) > before) return resolved;
   }
-  return (await countBytes(other)) > otherBefore ? other : resolved;
+  // Clients that still wait after an earlier fault send nothing, so links that were never used
+  // also give way to links that were used earlier.
+  return (await countBytes(other)) > (before === 0 ? 0 : otherBefore) ? other : resolved;
 }
 
 /**
