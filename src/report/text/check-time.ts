@@ -1,7 +1,7 @@
 import { formatDuration } from '../../lib/duration.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
-/** The time of an undecided check includes the reading of the history, as its budget does. */
+/** An undecided check may have stopped while it read the history, so its time includes the reading. */
 export function formatCheckTime({
   valid,
   readNs,
