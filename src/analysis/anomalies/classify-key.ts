@@ -97,8 +97,13 @@ export async function classifyKeyViolations(
     const mayBeRolledBack = isRegisterHistory(rest, model)
       ? findWritesMissedByAll(finalReads, rest, model).length > 0
       : strong.hasViolation('dirty-read');
-    if (strong.hasViolation('lost-write') || mayBeRolledBack)
-      evidence.addViolation('other', finalRead, () => POSSIBLE_LOST_WRITE_MESSAGE);
+    if (strong.hasViolation('lost-write') || mayBeRolledBack) {
+      const losses = strong.violations.filter(
+        ({ kind }) => kind === 'lost-write' || kind === 'dirty-read',
+      );
+      for (const suspected of losses.length > 0 ? losses : [undefined])
+        evidence.addViolation('other', finalRead, () => POSSIBLE_LOST_WRITE_MESSAGE, { suspected });
+    }
   }
   const decide = (history: readonly Operation[]): Promise<boolean | undefined> =>
     isLinearizable(history, model, limits);

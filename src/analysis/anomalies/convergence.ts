@@ -16,7 +16,7 @@ export function selectConclusiveFinalReads(
   evidence: KeyViolationCollector,
 ): readonly Operation[] {
   const reads = operations.filter((each) => evidence.isInFinalReads(each) && isRead(each));
-  return wereRepeated(reads) || !evidence.hasWeakReads ? reads : [];
+  return wereRepeated(reads) || !evidence.mayFinalReadsBeStale ? reads : [];
 }
 
 /** Whether the run repeated these final reads of a key while it waited for the nodes to converge. */

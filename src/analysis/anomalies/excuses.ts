@@ -25,9 +25,15 @@ const IMPLIED_ANOMALY_KINDS: Partial<Record<AnomalyKind, readonly AnomalyKind[]>
   'lost-write': ['stale-or-lost', 'lost-update'],
 };
 
-function allowsAnomalyKind(allowed: readonly AnomalyKind[], kind: AnomalyKind): boolean {
+function allowsAnomalyKind(
+  allowed: readonly AnomalyKind[],
+  { kind, suspectedKind }: ViolationGroup,
+): boolean {
   return allowed.some(
-    (each) => each === kind || IMPLIED_ANOMALY_KINDS[each]?.includes(kind) === true,
+    (each) =>
+      each === kind ||
+      each === suspectedKind ||
+      IMPLIED_ANOMALY_KINDS[each]?.includes(kind) === true,
   );
 }
 
@@ -54,7 +60,7 @@ export function matchesKnownViolation(
   if (!wasFaultInjected(entry.faults, faults) || (key !== undefined && key !== violation.key))
     return false;
   if (kinds !== undefined) {
-    return allowsAnomalyKind(kinds, violation.kind) && (f === undefined || f === violation.f);
+    return allowsAnomalyKind(kinds, violation) && (f === undefined || f === violation.f);
   }
   if (violation.kind === 'value-never-written') return false;
   if (f === undefined) return true;
@@ -85,7 +91,7 @@ function findExcuse(
       faults,
     }) =>
       wasFaultInjected(faults, context.faults) &&
-      allowsAnomalyKind(allows, violation.kind) &&
+      allowsAnomalyKind(allows, violation) &&
       violation.unmetConditions?.some((condition) => condition === needs) !== true &&
       !(needsOldLeader === true && violation.followsLeaderKill === true),
   );

@@ -8,6 +8,8 @@ import type { AfterLeaderKillPredicate } from './leader-kills.ts';
 /** The violations of one kind that one operation type (`f`) observed on one key. */
 export interface ViolationGroup {
   readonly kind: AnomalyKind;
+  /** The kind that repeated final reads could have proved. Its excuse also covers these violations. */
+  readonly suspectedKind?: AnomalyKind | undefined;
   /** Null if the violation concerns no single key or the key is unknown. */
   readonly key: string | null;
   /** The function of the operations that observed the violation; null if it is unknown. */
@@ -29,6 +31,8 @@ export interface ViolationDetails extends Omit<ObservedViolation, 'kind' | 'obse
   readonly count?: number;
   /** The newest write that the observer missed, if `missed` is an older one. */
   readonly newestMissed?: Operation | undefined;
+  /** The violation that repeated final reads could have proved. */
+  readonly suspected?: ViolationGroup | undefined;
 }
 
 type KeyViolationCollectorOptions = Pick<
@@ -39,6 +43,8 @@ type KeyViolationCollectorOptions = Pick<
   readonly finalReadsNs: number;
   /** The end of the round of an audit whose reads count as final. */
   readonly finalReadsEndNs?: number | undefined;
+  /** By default, a final read may be stale if the target has weak reads. */
+  readonly mayFinalReadsBeStale?: boolean;
   readonly followsLeaderKill?: AfterLeaderKillPredicate;
   readonly conditions?: ConditionTimeline;
   /** All operations of the key, for violations whose own operations are unknown. */
@@ -55,6 +61,7 @@ export class KeyViolationCollector {
   readonly failed: readonly Operation[];
   /** Whether the target admits that its reads may be stale. */
   readonly hasWeakReads: boolean;
+  readonly mayFinalReadsBeStale: boolean;
   readonly #options: KeyViolationCollectorOptions;
   readonly #violations = new Map<string, ViolationGroup>();
 
@@ -63,6 +70,7 @@ export class KeyViolationCollector {
     this.key = options.key;
     this.failed = options.failed;
     this.hasWeakReads = options.hasWeakReads;
+    this.mayFinalReadsBeStale = options.mayFinalReadsBeStale ?? options.hasWeakReads;
     this.#options = options;
   }
 
@@ -72,7 +80,11 @@ export class KeyViolationCollector {
 
   /** Returns empty evidence for the same key, in which no final read is assumed to be stale. */
   emptyCopyWithStrongReads(): KeyViolationCollector {
-    return new KeyViolationCollector({ ...this.#options, hasWeakReads: false, matcher: undefined });
+    return new KeyViolationCollector({
+      ...this.#options,
+      mayFinalReadsBeStale: false,
+      matcher: undefined,
+    });
   }
 
   hasViolation(kind: AnomalyKind): boolean {
@@ -95,7 +107,7 @@ export class KeyViolationCollector {
     predicate: () => string,
     details: ViolationDetails = {},
   ): void {
-    const { count = details.lost?.length ?? 1 } = details;
+    const { count = details.lost?.length ?? 1, suspected } = details;
     const explain = (): string => `${this.describeOperation(observer)} ${predicate()}`;
     const followsLeaderKill = this.#options.followsLeaderKill?.(observer);
     const { matcher, key, model } = this.#options;
@@ -109,13 +121,14 @@ export class KeyViolationCollector {
             describe,
             explain,
           });
-    const unmetConditions = this.#listUnmetConditions(observer, details);
+    const unmetConditions =
+      suspected?.unmetConditions ?? this.#listUnmetConditions(observer, details);
     this.#countViolation(
       kind,
       observer.f,
       explain,
       count,
-      { followsLeaderKill, unmetConditions },
+      { followsLeaderKill, unmetConditions, suspectedKind: suspected?.kind },
       tallies,
     );
   }
@@ -153,12 +166,13 @@ export class KeyViolationCollector {
     {
       followsLeaderKill = false,
       unmetConditions,
-    }: Pick<ViolationGroup, 'unmetConditions'> & {
+      suspectedKind,
+    }: Pick<ViolationGroup, 'unmetConditions' | 'suspectedKind'> & {
       readonly followsLeaderKill?: boolean | undefined;
     },
     tallies: readonly DiagnosisTally[] = [],
   ): void {
-    const id = `${kind} ${f} ${followsLeaderKill} ${unmetConditions?.join()}`;
+    const id = `${kind} ${suspectedKind} ${f} ${followsLeaderKill} ${unmetConditions?.join()}`;
     const known = this.#violations.get(id) ?? {
       kind,
       key: this.key,
@@ -168,6 +182,7 @@ export class KeyViolationCollector {
       tallies: [],
       ...(followsLeaderKill && { followsLeaderKill }),
       ...(unmetConditions && { unmetConditions }),
+      ...(suspectedKind && { suspectedKind }),
     };
     this.#violations.set(id, {
       ...known,

@@ -1,0 +1,61 @@
+import { describe, expect, test } from 'vitest';
+import type { Weakness } from '../../contracts/anomaly.ts';
+import type { KnownViolationEntry } from '../../results/expectations.ts';
+import { ConditionTimeline } from './conditions.ts';
+import { FINAL_READ_ROUNDS_MIN } from './convergence.ts';
+import { ClusterTimeline } from './diagnosis/cluster-timeline.ts';
+import { matchesKnownViolation, summarizeViolations } from './excuses.ts';
+import { classifyEvents } from './testing/simulated-run.ts';
+import { buildSequentialHistory, type Step } from './testing/steps.ts';
+
+const CONTEXT = { verdict: undefined, faults: [], expectations: null };
+const LAG: Weakness = { allows: ['stale-read'], note: 'replicas lag' };
+const WITHOUT_RESTARTS = new ConditionTimeline([], new ClusterTimeline([]));
+
+describe.each([
+  ['register', 'write', 1, null],
+  ['set', 'add', [1], []],
+  ['append-list', 'append', [1], []],
+  ['counter', 'incr', 1, 0],
+])('in a %s with weak reads', (model, f, present, absent) => {
+  describe.each([1, FINAL_READ_ROUNDS_MIN])('after %i final reads', (length) => {
+    const classify = (steps: readonly Step[]) => {
+      const reads = Array.from({ length }, () => ({ f: 'read', output: absent }));
+      const { events, finalReadsNs } = buildSequentialHistory([...steps, 'final', ...reads]);
+      const run = { finalReadsNs, hasWeakReads: true, conditions: WITHOUT_RESTARTS };
+      return classifyEvents(model, events, run);
+    };
+    const isExcused = async (steps: readonly Step[], weakness: Omit<Weakness, 'note'>) => {
+      const weaknesses = [LAG, { ...weakness, note: 'documented' }];
+      const tallies = summarizeViolations(await classify(steps), { ...CONTEXT, weaknesses });
+      return tallies.every(({ excusedBy }) => excusedBy !== null);
+    };
+    const acknowledged = [{ f, input: 1, output: 1 }];
+
+    test('a missing acknowledged write needs an excuse for losses that applies', async () => {
+      const allows = ['lost-write'] as const;
+      expect(await isExcused(acknowledged, { allows })).toBe(true);
+      expect(await isExcused(acknowledged, { allows, needs: 'restart' })).toBe(false);
+      expect(await isExcused(acknowledged, { allows, faults: ['kill'] })).toBe(false);
+      expect(await isExcused(acknowledged, { allows: ['dirty-read'] })).toBe(false);
+    });
+
+    test('a missing write that was only observed needs an excuse for dirty reads', async () => {
+      const observed: Step[] = [
+        { f, input: 1, type: 'info' },
+        { f: 'read', output: present },
+      ];
+      expect(await isExcused(observed, { allows: ['dirty-read'] })).toBe(true);
+      expect(await isExcused(observed, { allows: ['lost-write'] })).toBe(false);
+    });
+
+    test.each([
+      ['lost-write', true],
+      ['stale-read', false],
+    ])('a known %s covers the missing write: %s', async (kind, expected) => {
+      const entry = { kinds: [kind] } as unknown as KnownViolationEntry;
+      const violations = await classify(acknowledged);
+      expect(violations.every((one) => matchesKnownViolation(entry, one, CONTEXT))).toBe(expected);
+    });
+  });
+});
