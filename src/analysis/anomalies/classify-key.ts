@@ -14,7 +14,7 @@ import {
   REGISTER_EXTRACTOR,
   TRANSACTION_EXTRACTOR,
 } from './provenance.ts';
-import { findQueueViolations } from './queues.ts';
+import { findQueueViolations, reportPossiblyLostElements } from './queues.ts';
 import { findRegisterViolations, toUnconditionalWrites, isRegisterHistory } from './registers.ts';
 import {
   backdateReadInvocations,
@@ -142,7 +142,7 @@ export async function classifyKeyViolations(
         'has a conditional update that missed a write',
       );
     }
-  } else
+  } else if (!(await reportPossiblyLostElements(rest, evidence, limits)))
     evidence.addUnattributedViolation(
       'other',
       null,

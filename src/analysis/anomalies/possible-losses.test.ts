@@ -59,3 +59,27 @@ describe.each([
     });
   });
 });
+
+// `+1` enqueues 1, `-1` dequeues it, and `-` finds the queue empty.
+test.each<[string, Omit<Weakness, 'note'>, boolean]>([
+  ['+1 -', { allows: ['lost-write'] }, true],
+  ['+1 +2 -2 +3', { allows: ['lost-write'] }, true],
+  ['+1 +2 -2', { allows: ['lost-write'], needs: 'restart' }, false],
+  ['+1 +2 -2', { allows: ['stale-read', 'duplicate'] }, false],
+  ['+1 +2 -2 -1', { allows: ['lost-write'] }, false],
+  ['+1 +2 +3 -3 -2', { allows: ['lost-write'] }, false],
+  ['+1 +2 -2 -2', { allows: ['lost-write'] }, false],
+])('the undrained queue %s is excused by %j: %s', async (text, weakness, expected) => {
+  const steps = text.split(' ').map((step) => {
+    const output = step === '-' ? null : Number(step.slice(1));
+    return step.startsWith('+')
+      ? { f: 'enqueue', input: output, output }
+      : { f: 'dequeue', output };
+  });
+  const { events } = buildSequentialHistory(steps);
+  const violations = await classifyEvents('queue', events, { conditions: WITHOUT_RESTARTS });
+  const weaknesses = [{ ...weakness, note: 'documented' }];
+  const tallies = summarizeViolations(violations, { ...CONTEXT, weaknesses });
+  expect(tallies).not.toEqual([]);
+  expect(tallies.every(({ excusedBy }) => excusedBy !== null)).toBe(expected);
+});

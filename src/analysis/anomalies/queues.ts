@@ -1,5 +1,6 @@
 import type { Operation } from '../../../checker/index.ts';
 import { canonicalJson } from '../../../checker/internal.ts';
+import { isLinearizable, type SearchLimits } from './relaxation.ts';
 import { PrefixMaximumIndex } from './running-maximum.ts';
 import type { KeyViolationCollector } from './violation.ts';
 
@@ -42,6 +43,30 @@ export function findQueueViolations(
   }
   const rest = operations.filter((each) => !explained.has(getQueueElementJson(each)));
   return findStaleEmptyDequeues(rest, deliveries, evidence);
+}
+
+/**
+ * Reports a violation that the loss of undelivered elements explains completely, and returns whether
+ * it did. The loss is not proven: a queue that no final read has drained may still hold the elements.
+ */
+export async function reportPossiblyLostElements(
+  operations: readonly Operation[],
+  evidence: KeyViolationCollector,
+  limits: SearchLimits,
+): Promise<boolean> {
+  const dequeues = operations.filter(({ f, outcome }) => f === 'dequeue' && outcome === 'ok');
+  const delivered = new Set(dequeues.map(getQueueElementJson));
+  const isMissing = (each: Operation): boolean =>
+    each.f === 'enqueue' && each.outcome === 'ok' && !delivered.has(getQueueElementJson(each));
+  const [last, lost] = [dequeues.at(-1), operations.filter(isMissing)];
+  if (last === undefined || lost.length === 0) return false;
+  const rest = operations.filter((each) => !isMissing(each));
+  if ((await isLinearizable(rest, evidence.model, limits)) !== true) return false;
+  const predicate = 'skips elements that were never delivered, and may be lost';
+  const proven = evidence.emptyCopyWithStrongReads();
+  proven.addViolation('lost-write', last, () => predicate, { count: 1, lost });
+  evidence.addUnattributedViolation('other', last.f, predicate, proven.violations[0]);
+  return true;
 }
 
 /** Finds stale empty dequeues: those during which the queue always held an element that was delivered. */

@@ -8,7 +8,7 @@ import type { AfterLeaderKillPredicate } from './leader-kills.ts';
 /** The violations of one kind that one operation type (`f`) observed on one key. */
 export interface ViolationGroup {
   readonly kind: AnomalyKind;
-  /** The kind that repeated final reads could have proved. Its excuse also covers these violations. */
+  /** The kind that further final reads could have proved. Its excuse also covers these violations. */
   readonly suspectedKind?: AnomalyKind | undefined;
   /** Null if the violation concerns no single key or the key is unknown. */
   readonly key: string | null;
@@ -31,7 +31,7 @@ export interface ViolationDetails extends Omit<ObservedViolation, 'kind' | 'obse
   readonly count?: number;
   /** The newest write that the observer missed, if `missed` is an older one. */
   readonly newestMissed?: Operation | undefined;
-  /** The violation that repeated final reads could have proved. */
+  /** The violation that further final reads could have proved. */
   readonly suspected?: ViolationGroup | undefined;
 }
 
@@ -134,10 +134,19 @@ export class KeyViolationCollector {
   }
 
   /** Counts one violation that the search proved without naming an operation. */
-  addUnattributedViolation(kind: AnomalyKind, f: string | null, predicate: string): void {
+  addUnattributedViolation(
+    kind: AnomalyKind,
+    f: string | null,
+    predicate: string,
+    suspected?: ViolationGroup,
+  ): void {
     const subject = this.key === null ? 'the history' : `the history of ${this.key}`;
     this.#countViolation(kind, f, () => `${subject} ${predicate}`, 1, {
-      unmetConditions: this.#options.conditions?.listUnmet(this.#options.operations ?? []),
+      unmetConditions:
+        suspected?.unmetConditions ??
+        this.#options.conditions?.listUnmet(this.#options.operations ?? []),
+      followsLeaderKill: suspected?.followsLeaderKill,
+      suspectedKind: suspected?.kind,
     });
   }
 
