@@ -73,6 +73,7 @@ function isNativeEvent(fields: JsonObject): boolean {
 
 /** Returns undefined for invalid JSON, which the strict reader reports later. */
 function tryParseJsonLine(line: string): JsonObject | undefined {
+  if (line.trim() === '') return undefined;
   try {
     return asObjectOrEmpty(JSON.parse(line) as Json);
   } catch {

@@ -160,11 +160,11 @@ export function parseLine(
   } catch {
     return 'the line is not UTF-8';
   }
+  if (text.trim() === '') return undefined;
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch (cause) {
-    if (text.trim() === '') return undefined;
     return `the line is not valid JSON: ${cause instanceof Error ? cause.message : String(cause)}`;
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {

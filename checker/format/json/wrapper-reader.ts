@@ -13,6 +13,8 @@ import { LINE_BYTES_MAX } from './jsonl.ts';
 const LOOKAHEAD_CHARS = 1 << 14;
 /** Bounds the work for an object that contains many arrays. */
 const EXAMINED_ARRAYS_MAX = 100;
+/** The search for the array ends at this depth, because each open bracket needs memory. */
+const SEARCH_DEPTH_MAX = 10_000;
 /** An operation has one of these fields, unlike a fault. */
 const CLIENT_FIELDS: readonly (FieldName | undefined)[] = ['process', 'key', 'value', 'input'];
 
@@ -114,7 +116,8 @@ export class JsonEntryReader implements EntryReader {
       const [outermost] = this.#open;
       const isOutside = outermost === undefined ? character.trim() !== '' : outermost.isArray;
       const limit = this.#array === undefined ? LINE_BYTES_MAX : LOOKAHEAD_CHARS;
-      if (isOutside || this.#offset >= limit) this.#decideLayout();
+      if (isOutside || this.#open.length > SEARCH_DEPTH_MAX || this.#offset >= limit)
+        this.#decideLayout();
     }
   }
 
