@@ -131,6 +131,9 @@ describe('key rotation', () => {
           expect(new Set(last).size).toBe(last.length);
           expect(last.filter((key) => finished.has(key))).toEqual([]);
           expect(last.length).toBeLessThanOrEqual(6);
+          // A key in neither group would get no final read, not even after a fault.
+          const created = 1 + Math.max(...last.map((one) => Number(one.slice(1))));
+          expect(finished.size + last.length).toBe(created);
         }
         expect(finished.size).toBeGreaterThan(20);
       }),

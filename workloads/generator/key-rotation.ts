@@ -35,6 +35,8 @@ export interface KeyRotationOptions {
 
 interface ActiveKey {
   readonly key: string;
+  /** The position of the key in creation order. */
+  readonly number: number;
   readonly source: OperationSource;
   operationsLeft: number;
   inFlight: number;
@@ -56,8 +58,8 @@ export class RotatingKeyOperationSource implements OperationSource {
   readonly #slots: ActiveKey[];
   /** Whether the sources need completions. All keys use the same kind of source. */
   readonly #isListening: boolean;
-  /** The most recent keys, in creation order. */
-  readonly #recent: string[] = [];
+  /** The newest retired keys, in creation order. All other retired keys are finished. */
+  readonly #retired: Pick<ActiveKey, 'key' | 'number'>[] = [];
   readonly #finished: string[] = [];
   #keys = 0;
   #draws = 0;
@@ -100,11 +102,7 @@ export class RotatingKeyOperationSource implements OperationSource {
 
   /** Returns the keys for final reads: the recently retired ones, then the active ones. */
   finalReadKeys(): readonly string[] {
-    const active = this.#slots.map(({ key }) => key);
-    // A cold key may be old but still active, so active keys are always included.
-    const retired = this.#recent.filter((key) => !active.includes(key));
-    const capacity = this.#options.lastKeysMax - active.length;
-    return [...retired.slice(Math.max(0, retired.length - capacity)), ...active];
+    return [...this.#retired, ...this.#slots].map(({ key }) => key);
   }
 
   /** Returns, once each, the keys that neither `next` nor `finalReadKeys` will use again. */
@@ -157,28 +155,23 @@ export class RotatingKeyOperationSource implements OperationSource {
   }
 
   #replaceKeyInSlot(slot: number): ActiveKey {
-    const { key } = defined(this.#slots[slot], 'the slot has no active key');
+    const { key, number } = defined(this.#slots[slot], 'the slot has no active key');
     const next = this.#newKey();
     this.#slots[slot] = next;
-    this.#finishKeyIfUnused(key);
+    this.#retired.push({ key, number });
+    this.#retired.sort((a, b) => a.number - b.number);
+    if (this.#retired.length + this.#slots.length > this.#options.lastKeysMax)
+      this.#finished.push(defined(this.#retired.shift(), 'there is no retired key').key);
     return next;
   }
 
-  /** Marks a key as finished unless it is active or `finalReadKeys` may still return it. */
-  #finishKeyIfUnused(key: string): void {
-    const isUsed = this.#recent.includes(key) || this.#slots.some((slot) => slot.key === key);
-    if (!isUsed) this.#finished.push(key);
-  }
-
   #newKey(): ActiveKey {
-    const key = `k${this.#keys++}`;
-    this.#recent.push(key);
-    if (this.#recent.length > this.#options.lastKeysMax) {
-      this.#finishKeyIfUnused(defined(this.#recent.shift(), 'there is no recent key'));
-    }
+    const number = this.#keys++;
+    const key = `k${number}`;
     const { keyOps, source } = this.#options;
     return {
       key,
+      number,
       source: source(key),
       operationsLeft: keyOps,
       inFlight: 0,
