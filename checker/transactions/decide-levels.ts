@@ -8,6 +8,11 @@ import type { InferredDependencies } from './dependencies.ts';
 
 /** Without a caller's budget, the requested level gets this multiple of the short step limit. */
 const REQUESTED_LEVEL_STEPS_MULTIPLIER = 10;
+/**
+ * A search with real time mostly ends within `share` of the short step limit. For that long, it
+ * suspends a search without real time that has exceeded `afterSteps`, whose steps cost more.
+ */
+const REAL_TIME_PRIORITY = { afterSteps: 20_000_000, share: 1 / 8 };
 
 /**
  * Decides the requested level first, with the whole budget, and the others with a short search.
@@ -57,9 +62,16 @@ export function* decideLevels(
       : inference.search(level, limit);
     while (findings.isUndecided(level) && task.next().done !== true) yield;
   }
+  const shortSearch = { hasPriority: false };
   function* searchWithStepLimit(some: readonly Level[]): Task {
-    for (const level of some)
-      yield* searchUntilDecided(level, { meter: new WorkMeter(), stepsMax });
+    for (const level of some) {
+      const meter = new WorkMeter();
+      for (const _ of searchUntilDecided(level, { meter, stepsMax })) {
+        shortSearch.hasPriority =
+          needsRealTime(level) && meter.steps < REAL_TIME_PRIORITY.share * stepsMax;
+        yield;
+      }
+    }
   }
   function* decideStrongerLevels(): Task {
     for (const level of levels) {
@@ -82,6 +94,8 @@ export function* decideLevels(
       yield;
       if (stronger.next().done === true && meter.steps > stepsMax) remaining.next();
       yield;
+      if (needsRealTime(first) || meter.steps < REAL_TIME_PRIORITY.afterSteps) continue;
+      while (shortSearch.hasPriority && stronger.next().done !== true) yield;
     }
   }
   yield* stronger;
