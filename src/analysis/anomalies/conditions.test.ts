@@ -19,7 +19,7 @@ function probe(node: string, roles: string, terms: (second: number) => number = 
 
 const fault = (effects: readonly string[], from: number, to: number) =>
   [
-    { type: 'inject', time: from * SECOND, fault: 0, effects, victims: ['n1'] },
+    { type: 'inject', time: from * SECOND, fault: 0, kind: 'kill', effects, victims: ['n1'] },
     { type: 'fault', time: 99 * SECOND, outcome: 'injected', fault: 0, effects, processes: [] },
   ].map((event) => ({ ...event, startedNs: from * SECOND, healedNs: to * SECOND }));
 
@@ -39,7 +39,8 @@ async function isExcused(
   const violations = await classifyEvents(model, history, { conditions, ...run });
   expect(violations).not.toEqual([]);
   const weaknesses: Weakness[] = [{ allows: ['stale-read'], note: 'documented', ...weakness }];
-  const context = { verdict: undefined, faults: [], expectations: null, weaknesses };
+  const faults = events.filter((event) => event.type === 'inject');
+  const context = { verdict: undefined, faults, expectations: null, weaknesses };
   return summarizeViolations(violations, context).every(({ excusedBy }) => excusedBy !== null);
 }
 
@@ -160,3 +161,39 @@ test.each([
     expect(await isExcused(log, readAt(16), weakness, model, run)).toBe(true);
   },
 );
+
+const KILLED_AT_12 = [...STABLE, ...fault(['may-restart-node'], 12, 14)];
+
+test.each([
+  [4, false],
+  [13, true],
+  [25, true],
+])('a kill at 12 s explains a write that was missed at %i s: %s', async (second, expected) => {
+  const weakness = { allows: ['lost-write'], faults: ['kill'] } as const;
+  expect(await isExcused(KILLED_AT_12, staleRead(3, second), weakness)).toBe(expected);
+});
+
+// `3+1` enqueues 1 at 3 s, `4-1` dequeues it, `5-` finds the queue empty, and `6?` gets no response.
+test.each([
+  ['1+1 3- 25-', false, false],
+  ['1+1 2+2 3-2 25-', false, false],
+  ['1+1 2+2 16-2 25-', true, true],
+  ['1+1 3- 10+2 25-', false, false],
+  ['1+1 2? 3- 10+2 25-', true, true],
+  ['10+1 20+2 25-', false, true],
+  ['10+1 15? 20+2 25-', true, true],
+  ['1+1 2+2 3-2 20+3 21-3', false, false],
+  ['10+1 20+2 21-2 22+3', true, true],
+])('a restart at 12 s explains the queue %s: %s', async (text, byRestart, byKill) => {
+  const steps = text.split(' ').map((step): [number, Step] => {
+    const [second, sign, element = ''] = step.split(/([-+?])/);
+    if (sign === '+') return [Number(second), { f: 'enqueue', input: element }];
+    const type = sign === '?' ? 'info' : 'ok';
+    return [Number(second), { f: 'dequeue', type, output: element || null }];
+  });
+  const run = { hasWeakReads: false, finalReadsNs: 24 * SECOND };
+  const isExcusedBy = (limit: Partial<Weakness>) =>
+    isExcused(KILLED_AT_12, steps, { allows: ['lost-write'], ...limit }, 'queue', run);
+  expect(await isExcusedBy({ needs: 'restart' })).toBe(byRestart);
+  expect(await isExcusedBy({ faults: ['kill'] })).toBe(byKill);
+});

@@ -1,14 +1,24 @@
 import type { Operation } from '../../../checker/index.ts';
 import { WEAKNESS_CONDITIONS, type WeaknessCondition } from '../../contracts/anomaly.ts';
+import { countValuesBelow } from '../../lib/binary-search.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import type { ClusterTimeline, Leadership } from './diagnosis/cluster-timeline.ts';
 import { STEP_DOWN_GRACE_NS } from './leader-kills.ts';
 
 type Interval = readonly [fromNs: number, toNs: number];
 
+/** The relation of a violation to the events that an excuse may require. */
+export interface ViolationTiming {
+  /** The events that did not occur between the operations of the violation. */
+  readonly unmetConditions?: readonly WeaknessCondition[] | undefined;
+  /** The number of faults that began before the violation was evident. By default, all did. */
+  readonly precedingFaults?: number | undefined;
+}
+
 /** Shows when the events occurred that a documented weakness may need, as far as the probes saw them. */
 export class ConditionTimeline {
   readonly #intervals: Readonly<Record<WeaknessCondition, readonly Interval[]>>;
+  readonly #injectionsNs: readonly number[];
 
   constructor(events: readonly ClusterEvent[], cluster: ClusterTimeline) {
     const loadNs = events.find((one) => one.type === 'stage' && one.stage === 'run')?.time ?? 0;
@@ -27,6 +37,17 @@ export class ConditionTimeline {
         ...unseen,
       ]),
       restart: underLoad([...outages, ...restarts]),
+    };
+    this.#injectionsNs = events.flatMap((one) => (one.type === 'inject' ? one.time : []));
+  }
+
+  /** Returns the timing of a violation that the operations prove without any later operation. */
+  findTiming(operations: readonly Operation[]): ViolationTiming {
+    if (operations.length === 0) return {};
+    const endNs = operations.reduce((max, { returnTime }) => Math.max(max, returnTime), -Infinity);
+    return {
+      unmetConditions: this.listUnmet(operations),
+      precedingFaults: countValuesBelow(this.#injectionsNs, endNs),
     };
   }
 

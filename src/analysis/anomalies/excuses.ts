@@ -90,7 +90,7 @@ function findExcuse(
       needs = needsOldLeader === true ? 'leader-change' : undefined,
       faults,
     }) =>
-      wasFaultInjected(faults, context.faults) &&
+      wasFaultInjected(faults, context.faults.slice(0, violation.precedingFaults)) &&
       allowsAnomalyKind(allows, violation) &&
       violation.unmetConditions?.some((condition) => condition === needs) !== true &&
       !(needsOldLeader === true && violation.followsLeaderKill === true),

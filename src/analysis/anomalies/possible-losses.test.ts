@@ -83,3 +83,16 @@ test.each<[string, Omit<Weakness, 'note'>, boolean]>([
   expect(tallies).not.toEqual([]);
   expect(tallies.every(({ excusedBy }) => excusedBy !== null)).toBe(expected);
 });
+
+test('an empty final dequeue proves no loss if an element follows it', async () => {
+  const { events, finalReadsNs } = buildSequentialHistory([
+    { f: 'enqueue', input: 1 },
+    { f: 'enqueue', input: 2 },
+    'final',
+    { f: 'dequeue', output: null },
+    { f: 'dequeue', output: 1 },
+  ]);
+  const kinds = (await classifyEvents('queue', events, { finalReadsNs })).map(({ kind }) => kind);
+  expect(kinds).toContain('stale-read');
+  expect(kinds).not.toContain('lost-write');
+});

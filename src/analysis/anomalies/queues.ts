@@ -1,5 +1,5 @@
 import type { Operation } from '../../../checker/index.ts';
-import { canonicalJson } from '../../../checker/internal.ts';
+import { getQueueElementJson, QueueLosses } from './queue-losses.ts';
 import { isLinearizable, type SearchLimits } from './relaxation.ts';
 import { PrefixMaximumIndex } from './running-maximum.ts';
 import type { KeyViolationCollector } from './violation.ts';
@@ -29,20 +29,32 @@ export function findQueueViolations(
     });
   }
 
-  const drained = dequeues.findLast(
-    (each) => evidence.isInFinalReads(each) && each.output === null,
-  );
+  const drained = findDrainingDequeue(dequeues, deliveries, evidence);
   const missing = enqueues.filter(
     (each) => each.outcome === 'ok' && !deliveries.has(getQueueElementJson(each)),
   );
-  const lost = countLostElements(missing, enqueues, dequeues);
+  const losses = new QueueLosses(operations);
+  const lost = losses.count(missing);
   if (drained !== undefined && lost > 0) {
     const predicate = `found the queue empty at the end, but ${lost} of its elements were never delivered`;
-    evidence.addViolation('lost-write', drained, () => predicate, { count: lost, lost: missing });
+    for (const details of losses.groupByTiming(missing, drained, evidence))
+      evidence.addViolation('lost-write', drained, () => predicate, details);
     for (const enqueue of missing) explained.add(getQueueElementJson(enqueue));
   }
   const rest = operations.filter((each) => !explained.has(getQueueElementJson(each)));
   return findStaleEmptyDequeues(rest, deliveries, evidence);
+}
+
+/** Returns the last final read that found the queue empty, unless a new element followed it. */
+function findDrainingDequeue(
+  dequeues: readonly Operation[],
+  deliveries: ReadonlyMap<string, readonly Operation[]>,
+  evidence: KeyViolationCollector,
+): Operation | undefined {
+  const empty = dequeues.findLast((each) => evidence.isInFinalReads(each) && each.output === null);
+  if (empty === undefined) return undefined;
+  const isRefuted = deliveries.values().some(([first]) => (first?.invoke ?? -1) > empty.return);
+  return isRefuted ? undefined : empty;
 }
 
 /**
@@ -64,8 +76,13 @@ export async function reportPossiblyLostElements(
   if ((await isLinearizable(rest, evidence.model, limits)) !== true) return false;
   const predicate = 'skips elements that were never delivered, and may be lost';
   const proven = evidence.emptyCopyWithStrongReads();
-  proven.addViolation('lost-write', last, () => predicate, { count: 1, lost });
-  evidence.addUnattributedViolation('other', last.f, predicate, proven.violations[0]);
+  const losses = new QueueLosses(operations);
+  const skipped = lost.filter((each) => losses.findFirstMiss(each) !== undefined);
+  const groups = losses.groupByTiming(skipped, last, evidence);
+  for (const details of groups.length > 0 ? groups : [{ count: 1, lost }])
+    proven.addViolation('lost-write', last, () => predicate, details);
+  for (const suspected of proven.violations)
+    evidence.addUnattributedViolation('other', last.f, predicate, suspected);
   return true;
 }
 
@@ -102,32 +119,4 @@ function findStaleEmptyDequeues(
   }
   if (!evidence.hasViolation('stale-read')) return operations;
   return operations.filter((each) => !isEmpty(each) || evidence.isInFinalReads(each));
-}
-
-function getQueueElementJson({ f, input, output }: Operation): string {
-  return canonicalJson(f === 'enqueue' ? input : output);
-}
-
-/**
- * Counts the missing elements that no dequeue without a response can have taken. Such a dequeue must
- * have begun before another one found the queue empty or delivered a later element.
- */
-function countLostElements(
-  missing: readonly Operation[],
-  enqueues: readonly Operation[],
-  dequeues: readonly Operation[],
-): number {
-  const enqueuedAt = new Map(enqueues.map((each) => [getQueueElementJson(each), each.invoke]));
-  const earliestPassing = new PrefixMaximumIndex(
-    dequeues.filter(({ outcome }) => outcome === 'ok'),
-    (each) => -(enqueuedAt.get(getQueueElementJson(each)) ?? each.invoke),
-    (each) => -each.return,
-  );
-  const deadlines = missing
-    .map((enqueue) => earliestPassing.highestBefore(-enqueue.return)?.return ?? Number.MAX_VALUE)
-    .toSorted((a, b) => a - b);
-  const unanswered = dequeues.filter(({ outcome }) => outcome === 'info');
-  let taken = 0;
-  for (const deadline of deadlines) if ((unanswered[taken]?.invoke ?? Infinity) < deadline) taken++;
-  return missing.length - taken;
 }

@@ -12,7 +12,7 @@ import {
 import { canonicalJson, asArrayOrEmpty } from '../../../checker/internal.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { formatAnomaly, forbiddenAnomalies } from '../../results/run-isolation.ts';
-import type { ConditionTimeline } from './conditions.ts';
+import type { ConditionTimeline, ViolationTiming } from './conditions.ts';
 import { tallyIsolationAnomaly } from './diagnosis/from-verdict.ts';
 import { type FinalReadsInterval, isInvokedIn, listFinalRounds } from './convergence.ts';
 import type { PatternMatcher } from './diagnosis/patterns.ts';
@@ -62,10 +62,10 @@ export function listIsolationViolations(
   conditions?: ConditionTimeline,
 ): readonly ViolationGroup[] {
   // The other anomalies may rest on an order of versions that transactions outside them show.
-  const listUnmet = (anomaly: ReportedAnomaly): ViolationGroup['unmetConditions'] => {
+  const findTiming = (anomaly: ReportedAnomaly): ViolationTiming | undefined => {
     if (kindOfIsolationAnomaly(anomaly) !== 'stale-or-lost') return undefined;
     const cycle = (anomaly.lines ?? []).map((line) => matcher?.findOperation(line - 1));
-    return cycle.every((one) => one !== undefined) ? conditions?.listUnmet(cycle) : undefined;
+    return cycle.every((one) => one !== undefined) ? conditions?.findTiming(cycle) : undefined;
   };
   return forbiddenAnomalies(result).map((anomaly) => ({
     kind: kindOfIsolationAnomaly(anomaly),
@@ -73,7 +73,7 @@ export function listIsolationViolations(
     f: 'txn',
     count: anomaly.count ?? 1,
     explanation: formatAnomaly(anomaly),
-    unmetConditions: listUnmet(anomaly),
+    ...findTiming(anomaly),
     tallies: matcher === undefined ? [] : [tallyIsolationAnomaly(anomaly, matcher)],
   }));
 }
@@ -113,9 +113,7 @@ export function classifyWithLostWrites(
     f: 'txn',
     count: lost.length,
     explanation,
-    unmetConditions: span.every((one) => one !== undefined)
-      ? conditions?.listUnmet(span)
-      : undefined,
+    ...(span.every((one) => one !== undefined) && conditions?.findTiming(span)),
     tallies: matcher === undefined ? [] : tallyLostWrites(lost, explanation, matcher),
   };
   const rechecked = recheckWithoutLostWrites(gone, columns, result, limits);

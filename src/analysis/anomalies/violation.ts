@@ -1,12 +1,12 @@
 import type { Model, Operation } from '../../../checker/index.ts';
-import type { AnomalyKind, WeaknessCondition } from '../../contracts/anomaly.ts';
-import type { ConditionTimeline } from './conditions.ts';
+import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import type { ConditionTimeline, ViolationTiming } from './conditions.ts';
 import type { ObservedViolation, PatternMatcher } from './diagnosis/patterns.ts';
 import { addTallies, type DiagnosisTally, tallyViolations } from './diagnosis/tally.ts';
 import type { AfterLeaderKillPredicate } from './leader-kills.ts';
 
 /** The violations of one kind that one operation type (`f`) observed on one key. */
-export interface ViolationGroup {
+export interface ViolationGroup extends ViolationTiming {
   readonly kind: AnomalyKind;
   /** The kind that further final reads could have proved. Its excuse also covers these violations. */
   readonly suspectedKind?: AnomalyKind | undefined;
@@ -19,8 +19,6 @@ export interface ViolationGroup {
   readonly explanation: string;
   /** Present if the violations were observed after a fault had killed the leader. */
   readonly followsLeaderKill?: true;
-  /** The events that did not occur between the operations of the violations. */
-  readonly unmetConditions?: readonly WeaknessCondition[] | undefined;
   /** The same violations by diagnosis. */
   readonly tallies: readonly DiagnosisTally[];
 }
@@ -121,14 +119,13 @@ export class KeyViolationCollector {
             describe,
             explain,
           });
-    const unmetConditions =
-      suspected?.unmetConditions ?? this.#listUnmetConditions(observer, details);
+    const { unmetConditions, precedingFaults } = suspected ?? this.findTiming(observer, details);
     this.#countViolation(
       kind,
       observer.f,
       explain,
       count,
-      { followsLeaderKill, unmetConditions, suspectedKind: suspected?.kind },
+      { followsLeaderKill, unmetConditions, precedingFaults, suspectedKind: suspected?.kind },
       tallies,
     );
   }
@@ -145,18 +142,20 @@ export class KeyViolationCollector {
       unmetConditions:
         suspected?.unmetConditions ??
         this.#options.conditions?.listUnmet(this.#options.operations ?? []),
+      precedingFaults: suspected?.precedingFaults,
       followsLeaderKill: suspected?.followsLeaderKill,
       suspectedKind: suspected?.kind,
     });
   }
 
   /** Of several missed writes the newest decides, because no earlier event explains it. */
-  #listUnmetConditions(
+  findTiming(
     observer: Operation,
     { missed, newestMissed = missed, lost = [], count, others = [], firstMiss }: ViolationDetails,
-  ): readonly WeaknessCondition[] | undefined {
-    if (newestMissed !== undefined)
-      return this.#options.conditions?.listUnmet([newestMissed, observer]);
+  ): ViolationTiming {
+    const { conditions } = this.#options;
+    if (conditions === undefined) return {};
+    if (newestMissed !== undefined) return conditions.findTiming([newestMissed, observer]);
     const byInvocation = lost.toSorted((a, b) => a.invoke - b.invoke);
     // With a count, it is unknown which of the writes are lost.
     const write = byInvocation.at(count === undefined ? -1 : 0);
@@ -164,7 +163,9 @@ export class KeyViolationCollector {
     const first = involved.length > 0 ? involved : (this.#options.operations?.slice(0, 1) ?? []);
     // Only a lagging replica may miss a write before the event that loses the write.
     const end = this.hasWeakReads ? observer : (firstMiss ?? observer);
-    return this.#options.conditions?.listUnmet([...first, end]);
+    return write === undefined
+      ? { unmetConditions: conditions.listUnmet([...first, end]) }
+      : conditions.findTiming([write, end]);
   }
 
   #countViolation(
@@ -175,13 +176,14 @@ export class KeyViolationCollector {
     {
       followsLeaderKill = false,
       unmetConditions,
+      precedingFaults,
       suspectedKind,
-    }: Pick<ViolationGroup, 'unmetConditions' | 'suspectedKind'> & {
+    }: Pick<ViolationGroup, keyof ViolationTiming | 'suspectedKind'> & {
       readonly followsLeaderKill?: boolean | undefined;
     },
     tallies: readonly DiagnosisTally[] = [],
   ): void {
-    const id = `${kind} ${suspectedKind} ${f} ${followsLeaderKill} ${unmetConditions?.join()}`;
+    const id = `${kind} ${suspectedKind} ${f} ${followsLeaderKill} ${unmetConditions?.join()} ${precedingFaults}`;
     const known = this.#violations.get(id) ?? {
       kind,
       key: this.key,
@@ -191,6 +193,7 @@ export class KeyViolationCollector {
       tallies: [],
       ...(followsLeaderKill && { followsLeaderKill }),
       ...(unmetConditions && { unmetConditions }),
+      ...(precedingFaults !== undefined && { precedingFaults }),
       ...(suspectedKind && { suspectedKind }),
     };
     this.#violations.set(id, {
