@@ -14,6 +14,7 @@ const NEWLINE = 10;
 const TRAILING_TEXT_MESSAGE = 'unexpected text after the end of the history';
 /** The characters that affect nesting. Inside brackets, all others are left to the parser. */
 const STRUCTURAL_CHAR_TABLE = buildCharacterTable('\n;"\\()[]{}#');
+const OPENING_BRACKET_TABLE = buildCharacterTable('([{');
 const WHITESPACE_TABLE = buildCharacterTable(' ,\t\n\v\f\r');
 /** The characters that end a number or a symbol. */
 const TOKEN_DELIMITER_TABLE = buildCharacterTable(' ,\t\n\v\f\r;"()[]{}\\');
@@ -145,9 +146,12 @@ export class BracketedEntryReader implements EntryReader {
     const text = this.#text;
     for (; this.#at < text.length; this.#at++) {
       const code = text.charCodeAt(this.#at);
-      const isPlain = code >= 128 || STRUCTURAL_CHAR_TABLE[code] === 0;
-      if (isPlain && this.#state === 'value' && this.#depth > 0 && this.#opening === undefined) {
-        continue;
+      if (this.#state === 'value' && this.#depth > 0 && this.#opening === undefined) {
+        if (code >= 128 || STRUCTURAL_CHAR_TABLE[code] === 0) continue;
+        if (OPENING_BRACKET_TABLE[code] === 1) {
+          this.#depth++;
+          continue;
+        }
       }
       this.#consumeCharacter(text[this.#at] ?? '', entries);
       if (code !== NEWLINE) continue;
