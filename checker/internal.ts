@@ -30,6 +30,7 @@ export {
 export { looksLikeAbsence, isNotFoundMessage } from './format/outputs/absence.ts';
 export { ResultUntagger } from './format/outputs/tagged.ts';
 export { isReadStep, isTxnStepList } from './steps.ts';
+export { DenseIdMap } from './engines/numbering.ts';
 export { NULL_VALUE_ID } from './history/values.ts';
 export { strictMultiRegister } from './models/multi-register.ts';
 export { ABSENT_KEY_RESULT } from './models/register.ts';

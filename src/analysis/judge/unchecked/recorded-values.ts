@@ -1,5 +1,6 @@
 import { type Columns, type Json, NEVER } from '../../../../checker/linearizability.ts';
 import {
+  DenseIdMap,
   isQuery,
   isReadStep,
   isTxnStepList,
@@ -35,30 +36,40 @@ export function listOperationValues({
     return { read, responses, listWritten };
   const { size, functions, f, input, output, values } = columns;
   const readsCollection = model.structure === 'set' || model.structure === 'list';
-  const [written, ofReads, ofOthers] = [new Set<number>(), new Set<number>(), new Set<number>()];
+  const written = new Int32Array(size).fill(NULL_VALUE_ID);
+  const [ofReads, ofOthers] = [written.slice(), new Set<number>()];
+  const casIndex = functions.indexOf('cas');
+  const writes = functions.map((name) => WRITE_FUNCTIONS.includes(name));
+  const queries = functions.map(isQuery);
   for (let row = 0; row < size; row++) {
-    const [name = '', argument, result] = [
-      functions[f[row] as number],
-      input[row] as number,
-      output[row] as number,
-    ];
-    if (name === 'cas') {
-      const [expected = NULL_VALUE_ID, next = NULL_VALUE_ID] = values.elements(argument) ?? [];
-      ofReads.add(expected);
-      written.add(next);
-    } else if (WRITE_FUNCTIONS.includes(name)) written.add(argument);
-    if (columns.return[row] === NEVER || result === argument) continue;
-    if (!isQuery(name)) ofOthers.add(result);
-    else if (!readsCollection) ofReads.add(result);
+    const index = f[row] as number;
+    const argument = input[row] as number;
+    const result = output[row] as number;
+    if (index === casIndex) {
+      const pair = values.elements(argument);
+      ofReads[row] = pair?.[0] ?? NULL_VALUE_ID;
+      written[row] = pair?.[1] ?? NULL_VALUE_ID;
+    } else if (writes[index] === true) written[row] = argument;
+    if (result === argument || columns.return[row] === NEVER) continue;
+    if (queries[index] !== true) ofOthers.add(result);
+    else if (!readsCollection) ofReads[row] = result;
   }
-  for (const id of ofReads)
-    if (id !== NULL_VALUE_ID && !written.has(id)) read.push(values.value(id));
+  for (const id of findUnwrittenIds(ofReads, written))
+    if (id !== NULL_VALUE_ID) read.push(values.value(id));
   for (const id of ofOthers) {
     const result = values.value(id);
     if (!isTxnStepList(result)) responses.push(result);
     else for (const step of result) if (isReadStep(step)) read.push(step[2] ?? null);
   }
   return { read, responses, listWritten };
+}
+
+function findUnwrittenIds(read: ArrayLike<number>, written: ArrayLike<number>): Set<number> {
+  const [known, unwritten] = [new DenseIdMap([written]), new Set<number>()];
+  for (let i = 0; i < written.length; i++) known.getOrAssignNumber(written[i] as number);
+  for (let i = 0; i < read.length; i++)
+    if (known.get(read[i] as number) < 0) unwritten.add(read[i] as number);
+  return unwritten;
 }
 
 function listArguments({ size, functions, f, input, values }: Columns): readonly Json[] {
@@ -70,10 +81,10 @@ function listArguments({ size, functions, f, input, values }: Columns): readonly
 /** Returns no values for lists, because the readers reject a read that is no list. */
 export function listTransactionValues({ read: { history } }: LoadedTransactions): RecordedValues {
   const { values, appended, versions, hasRegisters = false } = history;
-  const written = new Set(hasRegisters ? appended : []);
+  const written = hasRegisters ? appended : [];
   const ids = hasRegisters ? versions.flatMap((one) => one.values) : [];
   const decode = (all: Iterable<number>): readonly Json[] =>
     Array.from(all, (id) => values.value(id));
-  const unwritten = new Set(ids.filter((id) => !written.has(id)));
-  return { read: decode(unwritten), responses: [], listWritten: () => decode(written) };
+  const unwritten = findUnwrittenIds(ids, written);
+  return { read: decode(unwritten), responses: [], listWritten: () => decode(new Set(written)) };
 }
