@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { existsSync, readFileSync, symlinkSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { createTempDirectory, ROOT, runShellScript } from '../gong.ts';
+import { createTempDirectory, ROOT } from '../gong.ts';
+import { extractCommit } from '../released/checkout.ts';
 import { listKitDirectories, readKitJson } from '../released/kit.ts';
 import { CORRECTIONS } from '../released/probes/corrections.ts';
 import { findDifferences, listUnannounced } from '../released/probes/differences.ts';
@@ -82,12 +83,7 @@ async function compareWithCheckouts(
       continue;
     }
     await using checkout = await createTempDirectory();
-    await runShellScript(
-      `set -o pipefail; git archive ${commit} | tar -x -C '${checkout.path}'`,
-      ROOT,
-      id,
-    );
-    symlinkSync(path.join(ROOT, 'node_modules'), path.join(checkout.path, 'node_modules'));
+    await extractCommit(commit, checkout.path, id);
     now ??= await observeVersion(probes, { root: ROOT, id });
     const before = await observeVersion(probes, { root: checkout.path, kit, id });
     problems.push(...listBreaks(kit, before, now, seed, context));

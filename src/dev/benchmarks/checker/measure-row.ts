@@ -64,13 +64,7 @@ export async function measureRow(
   if (layout !== undefined && !existsSync(ownFile)) writeGeneratedHistory(own, ownFile);
   try {
     const [command, ...first] = options.command;
-    const model = MODEL_BY_OBJECT_TYPE[row.options.object];
-    const more = [
-      '--json',
-      '--budget',
-      options.budget,
-      ...(model === '' ? [] : ['--model', model]),
-    ];
+    const more = listCheckFlags(row, options.budget);
     const check = (path: string): Promise<ProcessOutputAndUsage> =>
       measureProcess(command, [...first, 'check', path, ...more], CHECK_TIMEOUT_MS, options.env);
     const runs: ProcessOutputAndUsage[] = [];
@@ -98,6 +92,11 @@ export async function measureRow(
   } finally {
     await rm(file, { force: true });
   }
+}
+
+export function listCheckFlags(row: CheckerBenchmarkCase, budget: string): readonly string[] {
+  const model = MODEL_BY_OBJECT_TYPE[row.options.object];
+  return ['--json', '--budget', budget, ...(model === '' ? [] : ['--model', model])];
 }
 
 const MODEL_BY_OBJECT_TYPE = {

@@ -1,6 +1,7 @@
 import { type RowMeasurement, measureRow } from '../checker/measure-row.ts';
 import { median } from '../checker/measure.ts';
-import { buildBenchmarkRows } from '../checker/rows.ts';
+import { measureAgainstRelease } from '../checker/release-ratio.ts';
+import { buildBenchmarkRows, type CheckerBenchmarkCase } from '../checker/rows.ts';
 import { GONG_PROGRAM, createTempDirectory, startProcess } from '../../acceptance/gong.ts';
 import { createTaggedEnv } from '../../acceptance/processes.ts';
 import { must, type Scenario } from '../../acceptance/scenario.ts';
@@ -12,6 +13,11 @@ const PORCUPINE_SECONDS_MIN = 0.1;
 const PORCUPINE_SECONDS_MAX = 60;
 /** The start time of Node on the faster host in the benchmarks of release f3bc6c83. */
 const REFERENCE_NODE_START_SECONDS = 0.034;
+/**
+ * A shared host can slow a large check more than the start of Node. A row that exceeds its time
+ * limit is therefore compared with this release, which met every limit.
+ */
+const REFERENCE_RELEASE = { commit: '6fe360b2', ratioMax: 1.15 };
 const ROUNDS = 5;
 /** A row with a limit of this length is measured once. */
 const LONG_LIMIT_SECONDS = 60;
@@ -24,6 +30,7 @@ export const checkerMatrix: Scenario = {
   async run({ id, log }) {
     await using directory = await createTempDirectory();
     const broken: string[] = [];
+    const slow: CheckerBenchmarkCase[] = [];
     for (const row of buildBenchmarkRows(1)) {
       const { limit, porcupineSeconds = 0 } = row;
       const isLong = row.isOpen || (limit?.seconds ?? 0) >= LONG_LIMIT_SECONDS;
@@ -41,9 +48,8 @@ export const checkerMatrix: Scenario = {
       must(isRight, `${row.name}: ${verdict}`);
       const secondsMax = slowdown * (limit?.seconds ?? Infinity);
       if (measured.seconds >= secondsMax) {
-        broken.push(
-          `${row.name}: ${measured.seconds.toFixed(2)} s, limit ${secondsMax.toFixed(2)} s`,
-        );
+        slow.push(row);
+        log(`${row.name}: ${measured.seconds.toFixed(2)} s, limit ${secondsMax.toFixed(2)} s`);
       }
       if (limit !== undefined && measured.mebibytes >= limit.mebibytes) {
         broken.push(`${row.name}: ${measured.mebibytes.toFixed(0)} MiB of ${limit.mebibytes}`);
@@ -56,6 +62,12 @@ export const checkerMatrix: Scenario = {
           `${row.name}: decided in ${measured.decideSeconds.toFixed(3)} s, not ${least.toFixed(3)} s`,
         );
       }
+    }
+    const { commit, ratioMax } = REFERENCE_RELEASE;
+    for await (const { name, ratio } of measureAgainstRelease(slow, commit, id)) {
+      const text = `${name}: ${ratio.toFixed(2)} times as long as release ${commit}`;
+      log(text);
+      if (ratio > ratioMax) broken.push(text);
     }
     must(broken.length === 0, broken.join('; '));
   },
