@@ -26,7 +26,7 @@ export const checkerMatrix: Scenario = {
   name: 'checker-ladder',
   promise:
     'generated histories of up to a million operations get the right verdict within their time ' +
-    'and memory limits',
+    `and memory limits; a slower check takes at most ${REFERENCE_RELEASE.ratioMax} times as long as in release ${REFERENCE_RELEASE.commit}`,
   async run({ id, log }) {
     await using directory = await createTempDirectory();
     const broken: string[] = [];
