@@ -34,10 +34,9 @@ test('a search with real time suspends a long search without real time', () => {
   expect(taken).toEqual({ serializable: 20, 'strict-serializable': 200 });
 });
 
-test('the requested search resumes if the search with real time is long too', () => {
+test('the requested search resumes alone if the search with real time is long too', () => {
   const taken = countSteps('serializable', { serializable: 100, 'strict-serializable': 2000 });
-  expect(taken['serializable']).toBe(100);
-  expect(taken['strict-serializable']).toBeLessThan(350);
+  expect(taken).toEqual({ serializable: 100, 'strict-serializable': 253 });
 });
 
 test.each([

@@ -90,12 +90,18 @@ export function* decideLevels(
     const longStepsMax = budget.isCancellable
       ? Infinity
       : REQUESTED_LEVEL_STEPS_MULTIPLIER * stepsMax;
+    // After a suspension, the requested search runs alone for as many slices as it has missed.
+    let missedSlices = 0;
     for (const _ of searchUntilDecided(first, { meter, stepsMax: longStepsMax })) {
       yield;
+      if (missedSlices > 0) {
+        missedSlices--;
+        continue;
+      }
       if (stronger.next().done === true && meter.steps > stepsMax) remaining.next();
       yield;
       if (needsRealTime(first) || meter.steps < REAL_TIME_PRIORITY.afterSteps) continue;
-      while (shortSearch.hasPriority && stronger.next().done !== true) yield;
+      for (; shortSearch.hasPriority && stronger.next().done !== true; missedSlices++) yield;
     }
   }
   yield* stronger;

@@ -37,6 +37,7 @@ export function* findRegisterWriteOrder(
   const limitOf = (attempt: keyof typeof ATTEMPT_LIMITS): SearchStepBudget => ({
     meter,
     stepsMax: ATTEMPT_LIMITS[attempt] * shortStepsMax,
+    mayEndEarly: attempt === 'plain',
   });
   const first = yield* searchWriteOrder(problem, level, limitOf('plain'), budget);
   if (first.type !== 'unknown' || first.reason === 'stopped') return first;

@@ -22,7 +22,12 @@ export interface SearchStepBudget {
   readonly meter: WorkMeter;
   /** The step limit, excluding the preparation of the search. */
   readonly stepsMax: number;
+  /** If true, the search ends early when its progress shows that `stepsMax` will not suffice. */
+  readonly mayEndEarly?: boolean;
 }
+
+/** After `afterSteps`, a search that would need this multiple of its step limit may end early. */
+const EARLY_END = { afterSteps: 10_000_000, multiple: 4 };
 
 /** The step limit of a short search: a base amount plus an amount per transaction. */
 const [SHORT_STEPS_MIN, SHORT_STEPS_PER_TRANSACTION] = [20_000_000, 2000];
@@ -88,6 +93,9 @@ class WriteOrderSearch {
   /** The step count of the meter after the preparation. */
   #firstStep = 0;
   #stepsMax: number;
+  readonly #mayEndEarly: boolean;
+  /** The number of queued entries after the preparation. */
+  #initialConflicts = 0;
   /** The entries of each transaction. */
   readonly #entries: (CommitOrderedWrite[] | undefined)[] = [];
   #waiting: CommitOrderedWrite[] = [];
@@ -109,12 +117,14 @@ class WriteOrderSearch {
     this.#meter = limit.meter;
     this.#budget = budget;
     this.#stepsMax = limit.stepsMax;
+    this.#mayEndEarly = limit.mayEndEarly === true;
   }
 
   *findOrder(): Task<WriteOrderResult> {
     yield* this.#prepareWriteLists();
     const waiting = this.#waiting;
     this.#firstStep = this.#meter.steps;
+    this.#initialConflicts = waiting.length;
     let reason: UnknownReason | undefined;
     while (waiting.length > 0 && this.#proofs.length < COLLECTED_PROOFS_MAX) {
       reason = this.#exceededLimit();
@@ -157,7 +167,13 @@ class WriteOrderSearch {
     const steps = this.#meter.steps - this.#firstStep;
     if (this.#memory.bytes * CONCURRENT_SEARCH_COUNT > this.#budget.memoryBytesMax) return 'memory';
     if (this.#budget.isOver && steps >= STEPS_BEFORE_CANCEL_MIN) return 'stopped';
-    return steps >= this.#stepsMax ? 'steps' : undefined;
+    return steps >= this.#stepsMax || this.#isTooSlow(steps) ? 'steps' : undefined;
+  }
+
+  #isTooSlow(steps: number): boolean {
+    if (!this.#mayEndEarly || steps < EARLY_END.afterSteps || this.#proofs.length > 0) return false;
+    const progress = 1 - this.#waiting.length / this.#initialConflicts;
+    return steps > progress * EARLY_END.multiple * this.#stepsMax;
   }
 
   /** Returns the previous write to the key if the schedule does not separate it from this one. */
