@@ -45,7 +45,7 @@ export interface Weakness {
   readonly allows: readonly AnomalyKind[];
   /** The reason, as a clause: `a standby may show commits in another order than the primary`. */
   readonly note: string;
-  /** Restricts it to runs with one of these faults or effects, such as `kill` or `may-crash-node`. */
+  /** Requires one of these faults or effects, such as `kill`, to begin before a write is missed. */
   readonly faults?: readonly string[] | undefined;
   /** Restricts it to violations with this event between the write and the operation that missed it. */
   readonly needs?: WeaknessCondition | undefined;
