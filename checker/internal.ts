@@ -44,3 +44,4 @@ export { startDefaultBudget } from './api/default-budget.ts';
 export { failedRowsOfKey } from './history/failed.ts';
 export { describeAssertion, isFailedAssertion } from './models/assertions.ts';
 export { formatTruncatedValue } from './models/register.ts';
+export { impliesLevel } from './transactions/levels.ts';

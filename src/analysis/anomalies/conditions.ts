@@ -58,6 +58,10 @@ export class ConditionTimeline {
       fromNs = Math.min(fromNs, invokeTime);
       toNs = Math.max(toNs, returnTime < Infinity ? returnTime : invokeTime);
     }
+    return this.listUnmetBetween(fromNs, toNs);
+  }
+
+  listUnmetBetween(fromNs: number, toNs: number): readonly WeaknessCondition[] {
     return WEAKNESS_CONDITIONS.filter(
       (condition) =>
         !this.#intervals[condition].some(

@@ -62,12 +62,18 @@ export function findCounterViolations(
 
   const highest = new PrefixMaximumIndex(possible, (each) => each.return, countOf);
   const highestLater = new PrefixMaximumIndex(possible, (each) => -each.return, countOf);
+  const latest = new PrefixMaximumIndex(
+    possible.filter((each) => !isRead(each)),
+    (each) => each.return,
+    (each) => each.invoke,
+  );
   const bySum = new Map<number, Operation>();
   for (const operation of possible) {
     const count = countOf(operation);
-    const earlier = highest.highestBefore(operation.invoke);
-    const missed =
-      earlier && countOf(earlier) > count - Number(!isRead(operation)) ? earlier : undefined;
+    // After a loss, the latest increment is no longer the one with the highest sum.
+    const [missed, newestMissed = missed] = [highest, latest]
+      .flatMap((index) => index.highestBefore(operation.invoke) ?? [])
+      .filter((earlier) => countOf(earlier) > count - Number(!isRead(operation)));
     if (!isRead(operation)) {
       const other = missed ?? bySum.get(count);
       bySum.set(count, operation);
@@ -76,13 +82,16 @@ export function findCounterViolations(
           'lost-update',
           operation,
           () => `missed ${evidence.describeOperation(other)}`,
-          missed === undefined ? { others: [other] } : { missed },
+          missed === undefined ? { others: [other] } : { missed, newestMissed },
         );
-    } else if (missed !== undefined && !(lost > 0 && finalReads.includes(operation))) {
+    } else if (newestMissed !== undefined && lost > 0 && finalReads.includes(operation)) {
+      evidence.addMissOfLostWrite(operation, newestMissed);
+    } else if (missed !== undefined) {
       const later = highestLater.highestBefore(-operation.return);
       const kind = later && countOf(later) >= countOf(missed) ? 'stale-read' : 'stale-or-lost';
       evidence.addViolation(kind, operation, () => `missed ${evidence.describeOperation(missed)}`, {
         missed,
+        newestMissed,
         isSurvivalUnknown: kind === 'stale-or-lost',
       });
     }

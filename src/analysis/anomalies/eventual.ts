@@ -1,12 +1,12 @@
 import type { HistoryFindings } from '../../results/eventual.ts';
-import type { ClusterTimeline } from './diagnosis/cluster-timeline.ts';
+import type { RunEvidence } from './classify.ts';
 import { type DiagnosisExample, listFaultIndexes } from './diagnosis/tally.ts';
 import type { ViolationGroup } from './violation.ts';
 
 /** The check of a whole history has already named its anomalies. This adds the faults. */
 export function listEventualViolations(
   { anomalies, diagnosis = 'eventual-anomaly' }: Pick<HistoryFindings, 'anomalies' | 'diagnosis'>,
-  cluster: ClusterTimeline,
+  { cluster, conditions }: Pick<RunEvidence, 'cluster' | 'conditions'>,
 ): readonly ViolationGroup[] {
   return anomalies.map((anomaly) => {
     const { name, title, kind, count, key, sentence, operations, line, typicalCause } = anomaly;
@@ -15,6 +15,16 @@ export function listEventualViolations(
       first?.invokeTime ?? 0,
       last?.returnTime ?? Infinity,
     ];
+    const { newestLoss } = anomaly;
+    // Reads may lag, so a loss is evident only at the end of the run.
+    const unmetConditions = conditions.listUnmetBetween(
+      newestLoss?.invokeTime ?? -Infinity,
+      Infinity,
+    );
+    const facts =
+      newestLoss && count > 1 && unmetConditions.length > conditions.listUnmet([]).length
+        ? [`the newest missing update is ${newestLoss.description} (line ${newestLoss.line})`]
+        : [];
     const example = (): DiagnosisExample => ({
       anomaly: name,
       key,
@@ -22,12 +32,12 @@ export function listEventualViolations(
       explanation: sentence,
       operations,
       line,
-      facts: [],
-      furtherFacts: [],
+      facts,
+      furtherFacts: facts,
       faults: listFaultIndexes({ cluster }, fromNs, toNs),
       ...(typicalCause !== null && { typicalCause }),
     });
     const tally = { name: diagnosis, title, count, rank: 0, example } as const;
-    return { kind, key, f: null, count, explanation: sentence, tallies: [tally] };
+    return { kind, key, f: null, count, explanation: sentence, unmetConditions, tallies: [tally] };
   });
 }

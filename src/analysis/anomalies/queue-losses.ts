@@ -1,5 +1,6 @@
 import type { Operation } from '../../../checker/index.ts';
 import { canonicalJson } from '../../../checker/internal.ts';
+import type { ViolationTiming } from './conditions.ts';
 import { PrefixMaximumIndex } from './running-maximum.ts';
 import type { KeyViolationCollector, ViolationDetails } from './violation.ts';
 
@@ -49,8 +50,7 @@ export class QueueLosses {
    */
   groupByTiming(
     missing: readonly Operation[],
-    observer: Operation,
-    evidence: KeyViolationCollector,
+    findTiming: (loss: ViolationDetails) => ViolationTiming | undefined,
   ): readonly ViolationDetails[] {
     const describe = (lost: readonly Operation[]) => ({
       lost,
@@ -58,10 +58,20 @@ export class QueueLosses {
       firstMiss: lost[0] && this.findFirstMiss(lost[0]),
     });
     const byTiming = Map.groupBy(missing, (enqueue) =>
-      JSON.stringify(evidence.findTiming(observer, describe([enqueue]))),
+      JSON.stringify(findTiming(describe([enqueue]))),
     );
     const groups = Array.from(byTiming.values(), describe);
     const others = groups.reduce((left, { count }) => left - count, this.count(missing));
     return [...groups, { lost: missing, count: others }].filter(({ count }) => count > 0);
+  }
+
+  /** Records the dequeues that missed a lost element before the event that may excuse the loss. */
+  reportFirstMisses(missing: readonly Operation[], evidence: KeyViolationCollector): void {
+    const groups = this.groupByTiming(
+      missing,
+      (loss) => loss.firstMiss && evidence.findTiming(loss.firstMiss, loss),
+    );
+    for (const { firstMiss, lost: [enqueue] = [] } of groups)
+      if (firstMiss && enqueue) evidence.addMissOfLostWrite(firstMiss, enqueue);
   }
 }

@@ -37,8 +37,9 @@ export function findQueueViolations(
   const lost = losses.count(missing);
   if (drained !== undefined && lost > 0) {
     const predicate = `found the queue empty at the end, but ${lost} of its elements were never delivered`;
-    for (const details of losses.groupByTiming(missing, drained, evidence))
+    for (const details of losses.groupByTiming(missing, (one) => evidence.findTiming(drained, one)))
       evidence.addViolation('lost-write', drained, () => predicate, details);
+    losses.reportFirstMisses(missing, evidence);
     for (const enqueue of missing) explained.add(getQueueElementJson(enqueue));
   }
   const rest = operations.filter((each) => !explained.has(getQueueElementJson(each)));
@@ -78,11 +79,12 @@ export async function reportPossiblyLostElements(
   const proven = evidence.emptyCopyWithStrongReads();
   const losses = new QueueLosses(operations);
   const skipped = lost.filter((each) => losses.findFirstMiss(each) !== undefined);
-  const groups = losses.groupByTiming(skipped, last, evidence);
+  const groups = losses.groupByTiming(skipped, (one) => evidence.findTiming(last, one));
   for (const details of groups.length > 0 ? groups : [{ count: 1, lost }])
     proven.addViolation('lost-write', last, () => predicate, details);
   for (const suspected of proven.violations)
     evidence.addUnattributedViolation('other', last.f, predicate, suspected);
+  losses.reportFirstMisses(skipped, evidence);
   return true;
 }
 

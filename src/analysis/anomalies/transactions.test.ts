@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import {
   columnsOf,
   type IsolationLevel,
@@ -8,9 +8,6 @@ import {
   transactionsOf,
 } from '../../../checker/index.ts';
 import { assert } from '../../lib/assert.ts';
-import { ConditionTimeline } from './conditions.ts';
-import { ClusterTimeline } from './diagnosis/cluster-timeline.ts';
-import { PatternMatcher } from './diagnosis/patterns.ts';
 import { UNBOUNDED_SEARCH_LIMITS } from './testing/simulated-run.ts';
 import { type Step, buildSequentialHistory } from './testing/steps.ts';
 import { classifyWithLostWrites } from './transactions.ts';
@@ -29,12 +26,7 @@ function txn(...accesses: readonly Access[]): Step {
 const append = (value: number, key = 'x'): Access => ['append', key, value];
 const read = (value: Json, key = 'x'): Access => ['r', key, value];
 
-function classify(
-  level: IsolationLevel,
-  steps: readonly (Step | 'final')[],
-  hasWeakReads = false,
-  conditions?: ConditionTimeline,
-) {
+function classify(level: IsolationLevel, steps: readonly (Step | 'final')[], hasWeakReads = false) {
   const { events, finalReadsNs } = buildSequentialHistory(steps);
   const paired = pair(events);
   assert(paired.ok, 'the events do not pair up into operations');
@@ -43,8 +35,7 @@ function classify(
   assert(!('message' in history), 'the operations are transactions');
   const result = judgeIsolation(history, level);
   assert(!('message' in result), 'no value is written twice');
-  const matcher = new PatternMatcher(new ClusterTimeline([]), hasWeakReads, columns);
-  const options = { finalReadsNs, hasWeakReads, ...(conditions && { conditions, matcher }) };
+  const options = { finalReadsNs, hasWeakReads };
   return classifyWithLostWrites(result, columns, options, UNBOUNDED_SEARCH_LIMITS);
 }
 
@@ -122,13 +113,4 @@ test.each<[string, readonly Step[]]>([
   ],
 ])('the corresponding isolation anomaly is classified as %s', (kind, steps) => {
   expect(classifySteps('snapshot-isolation', steps)).toEqual([`1 ${kind}`]);
-});
-
-test('the condition of an excuse must precede the first read that misses a lost write', () => {
-  const conditions = new ConditionTimeline([], new ClusterTimeline([]));
-  const listUnmet = vi.spyOn(conditions, 'listUnmet');
-  const steps = [txn(append(1)), txn(read([1])), txn(read([])), 'final', txn(read([]))] as const;
-  classify('strict-serializable', steps, false, conditions);
-  const spans = listUnmet.mock.calls.map(([span]) => span.map(({ id }) => id));
-  expect(spans.at(-1)).toEqual([0, 4]);
 });

@@ -16,9 +16,19 @@ import type { ConditionTimeline, ViolationTiming } from './conditions.ts';
 import { tallyIsolationAnomaly } from './diagnosis/from-verdict.ts';
 import { type FinalReadsInterval, isInvokedIn, listFinalRounds } from './convergence.ts';
 import type { PatternMatcher } from './diagnosis/patterns.ts';
-import { addTallies, type DiagnosisTally, tallyViolations } from './diagnosis/tally.ts';
+import {
+  addTallies,
+  type DiagnosisTally,
+  type TallyContext,
+  tallyViolations,
+} from './diagnosis/tally.ts';
 import type { SearchLimits } from './relaxation.ts';
-import type { ViolationGroup } from './violation.ts';
+import {
+  findMissedWrites,
+  transactionStepsOf,
+  type TransactionWrite,
+} from './transaction-misses.ts';
+import { isCoveredByExcuseOfAny, type ViolationGroup } from './violation.ts';
 
 /** Maps the anomaly names of Adya and Elle to Gong's anomaly kinds. */
 const KIND_BY_ANOMALY_NAME: ReadonlyMap<string, AnomalyKind> = new Map([
@@ -85,11 +95,22 @@ interface FinalReadOptions extends FinalReadsInterval {
   readonly conditions?: ConditionTimeline;
 }
 
-/**
- * Like `listIsolationViolations`, but also finds lost writes. A lost write causes cycles of almost every
- * name, so the history is checked again without the lost transactions and their readers.
- */
+/** Like `listIsolationViolations`, but also finds lost and missed writes. */
 export function classifyWithLostWrites(
+  result: IsolationResult,
+  columns: Columns,
+  options: FinalReadOptions,
+  limits: SearchLimits,
+): readonly ViolationGroup[] {
+  const found = separateLostWrites(result, columns, options, limits);
+  return addMissesWithOtherTiming(found, findMissedWrites(columns, result.isolation), options);
+}
+
+/**
+ * A lost write causes cycles of almost every name, so the history is checked again without the lost
+ * transactions and their readers.
+ */
+function separateLostWrites(
   result: IsolationResult,
   columns: Columns,
   options: FinalReadOptions,
@@ -104,9 +125,7 @@ export function classifyWithLostWrites(
     `the final reads of ${first.key} miss ${first.value}, ` +
     `which a committed transaction wrote (line ${first.id + 1})`;
   const newest = lost.reduce((a, b) => (b.invoke > a.invoke ? b : a));
-  const isStrict = !options.hasWeakReads && result.isolation === 'strict-serializable';
-  const firstMiss = isStrict ? findFirstMiss(columns, newest) : undefined;
-  const span = [newest.id, firstMiss ?? newest.finalRead].map((id) => matcher?.findOperation(id));
+  const span = [newest.id, newest.finalRead].map((id) => matcher?.findOperation(id));
   const loss: ViolationGroup = {
     kind: 'lost-write',
     key: null,
@@ -124,24 +143,42 @@ export function classifyWithLostWrites(
   return [loss, ...reported.filter(isIndependent), ...rest.filter((each) => !isIndependent(each))];
 }
 
-/** Returns the id of the first later transaction that read the key as it was before the write. */
-function findFirstMiss(columns: Columns, write: LostWrite): number | undefined {
-  const older = new Set<string>();
-  const cursor = new Cursor(columns);
-  for (let row = 0; row < columns.size; row++) {
-    const { id, invoke, return: end, outcome } = cursor.at(row);
-    for (const [stepType, name = null, value = null] of transactionStepsOf(cursor)) {
-      if (canonicalJson(name) !== write.key) continue;
-      if (stepType !== 'r') {
-        if (end < write.invoke) older.add(canonicalJson(value));
-      } else if (outcome === 'ok' && invoke > write.return) {
-        const values = toCanonicalValues(value);
-        const isOld = Array.isArray(value) || values.every((one) => older.has(one));
-        if (isOld && !values.includes(write.value)) return id;
-      }
-    }
+/**
+ * The violations have the timing of one example each. This function adds the reads that missed a
+ * write at a time when the excuse for those examples may not apply.
+ */
+function addMissesWithOtherTiming(
+  found: readonly ViolationGroup[],
+  misses: ReturnType<typeof findMissedWrites>,
+  { matcher, conditions }: FinalReadOptions,
+): readonly ViolationGroup[] {
+  const kind = 'stale-or-lost';
+  const hasMisses = found.some((one) => one.kind === kind || one.kind === 'lost-write');
+  if (!hasMisses || matcher === undefined || conditions === undefined) return found;
+  const violations = [...found];
+  for (const [reader, write] of misses) {
+    const [missed, observer] = [write.id, reader].map((id) => matcher.findOperation(id));
+    if (missed === undefined || observer === undefined) continue;
+    const timing = conditions.findTiming([missed, observer]);
+    if (isCoveredByExcuseOfAny(violations, kind, timing)) continue;
+    const explanation =
+      `a read of ${write.key} (line ${reader + 1}) misses ${write.value}, ` +
+      `which a committed transaction wrote (line ${write.id + 1})`;
+    const context = makeTallyContext(write, explanation, matcher);
+    const tallies = tallyViolations({ kind, observer, missed }, 1, context);
+    violations.push({ kind, key: null, f: 'txn', count: 1, explanation, ...timing, tallies });
   }
-  return undefined;
+  return violations;
+}
+
+function makeTallyContext(
+  { id, key, value }: TransactionWrite,
+  explanation: string,
+  matcher: PatternMatcher,
+): TallyContext {
+  const describe = (one: Operation): string =>
+    one.id === id ? `write of ${value} to ${key}` : `read of ${key}`;
+  return { matcher, key: null, describe, explain: () => explanation };
 }
 
 /** Names the rollbacks that would otherwise appear only as transactions that missed a write. */
@@ -164,14 +201,12 @@ function tallyLostWrites(
   explanation: string,
   matcher: PatternMatcher,
 ): readonly DiagnosisTally[] {
-  const tallies = lost.flatMap(({ id, key, value, finalRead, seenBy }) => {
-    const [write, observer, seen] = [id, finalRead, seenBy].map((one) =>
+  const tallies = lost.flatMap((each) => {
+    const [write, observer, seen] = [each.id, each.finalRead, each.seenBy].map((one) =>
       matcher.findOperation(one),
     );
     if (write === undefined || observer === undefined) return [];
-    const describe = (one: Operation): string =>
-      one === write ? `write of ${value} to ${key}` : `read of ${key}`;
-    const context = { matcher, key: null, describe, explain: () => explanation };
+    const context = makeTallyContext(each, explanation, matcher);
     return tallyViolations(
       { kind: 'lost-write', observer, lost: [write], seenBy: seen },
       1,
@@ -185,16 +220,6 @@ function tallyLostWrites(
 interface LostWrite extends TransactionWrite {
   readonly finalRead: number;
   readonly seenBy: number | undefined;
-}
-
-/** Key and value are canonical JSON. */
-interface TransactionWrite extends Pick<Operation, 'id' | 'invoke' | 'return'> {
-  readonly key: string;
-  readonly value: string;
-}
-
-function transactionStepsOf({ outcome, input, output }: Operation): readonly (readonly Json[])[] {
-  return asArrayOrEmpty(outcome === 'ok' ? output : input).map((step) => asArrayOrEmpty(step));
 }
 
 function toCanonicalValues(value: Json | undefined = null): readonly string[] {

@@ -23,6 +23,20 @@ export interface ViolationGroup extends ViolationTiming {
   readonly tallies: readonly DiagnosisTally[];
 }
 
+/** Whether every weakness that excuses one of the violations also excuses a missed write of this kind and timing. */
+export function isCoveredByExcuseOfAny(
+  violations: readonly ViolationGroup[],
+  kind: 'stale-or-lost' | 'lost-update',
+  { unmetConditions = [], precedingFaults = Infinity }: ViolationTiming,
+): boolean {
+  return violations.some(
+    (one) =>
+      [kind, 'lost-write'].includes(one.suspectedKind ?? one.kind) &&
+      (one.precedingFaults ?? Infinity) <= precedingFaults &&
+      unmetConditions.every((condition) => one.unmetConditions?.includes(condition)),
+  );
+}
+
 /** The operations that a rule found to be involved in a violation, besides its observer. */
 export interface ViolationDetails extends Omit<ObservedViolation, 'kind' | 'observer'> {
   /** The number of violations; by default the number of lost writes, or 1. */
@@ -130,6 +144,17 @@ export class KeyViolationCollector {
     );
   }
 
+  /** Records that an operation missed a lost write, unless each excuse for the loss applies at that time. */
+  addMissOfLostWrite(
+    observer: Operation,
+    missed: Operation,
+    kind: 'stale-or-lost' | 'lost-update' = 'stale-or-lost',
+  ): void {
+    const timing = this.findTiming(observer, { missed });
+    if (isCoveredByExcuseOfAny(this.violations, kind, timing)) return;
+    this.addViolation(kind, observer, () => `missed ${this.describeOperation(missed)}`, { missed });
+  }
+
   /** Counts one violation that the search proved without naming an operation. */
   addUnattributedViolation(
     kind: AnomalyKind,
@@ -160,12 +185,11 @@ export class KeyViolationCollector {
     // With a count, it is unknown which of the writes are lost.
     const write = byInvocation.at(count === undefined ? -1 : 0);
     const involved = write === undefined ? others.filter((one) => one !== undefined) : [write];
-    const first = involved.length > 0 ? involved : (this.#options.operations?.slice(0, 1) ?? []);
     // Only a lagging replica may miss a write before the event that loses the write.
     const end = this.hasWeakReads ? observer : (firstMiss ?? observer);
-    return write === undefined
-      ? { unmetConditions: conditions.listUnmet([...first, end]) }
-      : conditions.findTiming([write, end]);
+    if (involved.length > 0) return conditions.findTiming([...involved, end]);
+    const first = this.#options.operations?.slice(0, 1) ?? [];
+    return { unmetConditions: conditions.listUnmet([...first, end]) };
   }
 
   #countViolation(

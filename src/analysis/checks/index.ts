@@ -73,7 +73,7 @@ export function analyzeVerdict(verdict: JudgeVerdict): VerdictAnalysis {
   return {
     convergence: verdict.eventual,
     classify: async (run) => [
-      ...(findings ? listEventualViolations(findings, run.cluster) : []),
+      ...(findings ? listEventualViolations(findings, run) : []),
       // A model can fail beside the invariants of its workload.
       ...(findings && verdict.failures.length === 0 ? [] : await classifyKeys(verdict, run)),
     ],

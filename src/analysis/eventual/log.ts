@@ -145,12 +145,17 @@ class KeyLog {
     this.#readers = [...readers.difference(retired)];
   }
 
-  #report(name: EventualAnomalyName, describe: () => Omit<Evidence, 'key'>): void {
+  #report(
+    name: EventualAnomalyName,
+    describe: () => Omit<Evidence, 'key'>,
+    lost?: Operation,
+  ): void {
     const key = this.#key;
-    this.#context.anomalies.add(name, () => {
+    const describeWithKey = (): Evidence => {
       const { sentence, operations } = describe();
       return { key, sentence: `key ${key}: ${sentence}`, operations };
-    });
+    };
+    this.#context.anomalies.add(name, describeWithKey, lost);
   }
 
   #findMessage(value: Json): Message {
@@ -294,7 +299,7 @@ class KeyLog {
     const missing = unpolled.filter(({ offset = Infinity }) => offset <= provenUpTo);
     for (const { operation, message, offset = Infinity } of missing) {
       const isPassed = offset <= highest;
-      this.#report(isPassed ? 'lost-message' : 'unseen-message', () => {
+      const describe = (): Evidence => {
         const place = offset === Infinity ? 'without an offset' : `at offset ${offset}`;
         const ending = isPassed ? 'although polls reached that offset' : 'by the end';
         const witness =
@@ -304,7 +309,8 @@ class KeyLog {
           sentence: `no poll returned ${formatValue(message)}, acknowledged ${place}, ${ending}`,
           operations: [operation, witness?.operation],
         };
-      });
+      };
+      this.#report(isPassed ? 'lost-message' : 'unseen-message', describe, operation);
     }
     return unpolled.length - missing.length;
   }

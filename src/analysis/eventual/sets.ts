@@ -3,7 +3,7 @@ import { asArrayOrEmpty } from '../../../checker/internal.ts';
 import { countValuesBelow } from '../../lib/binary-search.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
-import { formatValue } from './anomalies.ts';
+import { type Evidence, formatValue } from './anomalies.ts';
 import { listSome, readerOf } from './history.ts';
 import {
   type CheckContext,
@@ -169,7 +169,7 @@ function reportMissingElement(
   { anomalies }: CheckContext,
 ): void {
   const isLost = reads.length - from - met === finalReads.length;
-  anomalies.add(isLost ? 'lost-element' : 'missing-element', () => {
+  const describe = (): Evidence => {
     const { value, adds, proof, knownNs } = element;
     const id = identify(value);
     const lacks = ({ output }: Operation): boolean =>
@@ -184,5 +184,6 @@ function reportMissingElement(
       sentence: `${formatValue(value)} is missing on ${listSome(readers)}, ${age} after it was ${event}`,
       operations: [adds[0], proof, finalReads.find((read) => !missing.has(read)), first],
     };
-  });
+  };
+  anomalies.add(isLost ? 'lost-element' : 'missing-element', describe, element.adds[0]);
 }
