@@ -25,8 +25,8 @@ export interface EventualAnomaly {
   readonly typicalCause: string | null;
   /** The interval whose faults may explain the anomaly. By default, that of `operations`. */
   readonly periodNs?: readonly [number, number];
-  /** The newest of the missing updates. An event before that update does not excuse its loss. */
-  readonly newestLoss?: DiagnosedOperation;
+  /** The last operation that evidently precedes a loss. An earlier event does not excuse that loss. */
+  readonly lastBeforeLoss?: DiagnosedOperation;
   /** All operations of the key, or those around the anomaly. */
   readonly history?: readonly DiagnosedOperation[];
 }

@@ -2,6 +2,7 @@ import type { Operation } from '../../../checker/index.ts';
 import { WEAKNESS_CONDITIONS, type WeaknessCondition } from '../../contracts/anomaly.ts';
 import { countValuesBelow } from '../../lib/binary-search.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
+import { makeInterval, mergeIntervals, type TimeInterval } from '../statistics/time-interval.ts';
 import type { ClusterTimeline, Leadership } from './diagnosis/cluster-timeline.ts';
 import { STEP_DOWN_GRACE_NS } from './leader-kills.ts';
 
@@ -39,6 +40,16 @@ export class ConditionTimeline {
       restart: underLoad([...outages, ...restarts]),
     };
     this.#injectionsNs = events.flatMap((one) => (one.type === 'inject' ? one.time : []));
+  }
+
+  /** Returns the intervals with a restart or a leader change, in order and without overlaps. */
+  listEventsBefore(endNs: number): readonly TimeInterval[] {
+    const events = Object.values(this.#intervals)
+      .flat()
+      .filter(([fromNs]) => fromNs < endNs);
+    return mergeIntervals(
+      events.map(([fromNs, toNs]) => makeInterval(fromNs, Math.min(toNs, endNs))),
+    );
   }
 
   /** Returns the timing of a violation that the operations prove without any later operation. */

@@ -62,8 +62,14 @@ export function findCounterViolations(
 
   const highest = new PrefixMaximumIndex(possible, (each) => each.return, countOf);
   const highestLater = new PrefixMaximumIndex(possible, (each) => -each.return, countOf);
+  const sums = possible.filter((each) => !isRead(each));
+  const lowestLater = new PrefixMaximumIndex(
+    sums,
+    (each) => -each.invoke,
+    (each) => -countOf(each),
+  );
   const latest = new PrefixMaximumIndex(
-    possible.filter((each) => !isRead(each)),
+    sums,
     (each) => each.return,
     (each) => each.invoke,
   );
@@ -88,7 +94,11 @@ export function findCounterViolations(
       evidence.addMissOfLostWrite(operation, newestMissed);
     } else if (missed !== undefined) {
       const later = highestLater.highestBefore(-operation.return);
-      const kind = later && countOf(later) >= countOf(missed) ? 'stale-read' : 'stale-or-lost';
+      // If later increments reached the sum again, that sum does not show that the first one survived.
+      const lowest = lowestLater.highestBefore(-missed.return);
+      const isRepeated = lowest !== undefined && countOf(lowest) <= countOf(missed);
+      const hasSurvived = later !== undefined && countOf(later) >= countOf(missed) && !isRepeated;
+      const kind = hasSurvived ? 'stale-read' : 'stale-or-lost';
       evidence.addViolation(kind, operation, () => `missed ${evidence.describeOperation(missed)}`, {
         missed,
         newestMissed,

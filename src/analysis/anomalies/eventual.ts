@@ -15,15 +15,19 @@ export function listEventualViolations(
       first?.invokeTime ?? 0,
       last?.returnTime ?? Infinity,
     ];
-    const { newestLoss } = anomaly;
+    const { lastBeforeLoss } = anomaly;
     // Reads may lag, so a loss is evident only at the end of the run.
     const unmetConditions = conditions.listUnmetBetween(
-      newestLoss?.invokeTime ?? -Infinity,
+      lastBeforeLoss?.invokeTime ?? -Infinity,
       Infinity,
     );
     const facts =
-      newestLoss && count > 1 && unmetConditions.length > conditions.listUnmet([]).length
-        ? [`the newest missing update is ${newestLoss.description} (line ${newestLoss.line})`]
+      lastBeforeLoss &&
+      lastBeforeLoss.line !== first?.line &&
+      unmetConditions.length > conditions.listUnmet([]).length
+        ? [
+            `the last loss occurred at or after ${lastBeforeLoss.description} (line ${lastBeforeLoss.line})`,
+          ]
         : [];
     const example = (): DiagnosisExample => ({
       anomaly: name,

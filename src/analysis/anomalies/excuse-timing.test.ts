@@ -3,6 +3,7 @@ import {
   columnsOf,
   type HistoryEvent,
   type IsolationLevel,
+  type Json,
   judgeIsolation,
   pair,
   transactionsOf,
@@ -10,6 +11,7 @@ import {
 import type { Weakness } from '../../contracts/anomaly.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
+import { makeRandom } from '../../lib/prng.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import { checkText } from '../eventual/testing/check-text.ts';
 import { ConditionTimeline } from './conditions.ts';
@@ -47,7 +49,10 @@ function parseHistory(text: string): HistoryEvent[] {
 }
 
 /** Returns the limits with which a weakness excuses all of the violations. */
-function listExcusingLimits(violations: readonly ViolationGroup[]): string {
+function listExcusingLimits(
+  violations: readonly ViolationGroup[],
+  allows: Weakness['allows'] = ['lost-write', 'stale-read', 'duplicate'],
+): string {
   expect(violations).not.toEqual([]);
   const limits = { needs: { needs: 'restart' }, faults: { faults: ['kill'] } } as const;
   const faults = LOG.filter((event) => event.type === 'inject');
@@ -56,9 +61,9 @@ function listExcusingLimits(violations: readonly ViolationGroup[]): string {
       verdict: undefined,
       expectations: null,
       faults,
-      weaknesses: [{ allows: ['lost-write', 'stale-read', 'duplicate'], note: 'known', ...limit }],
+      weaknesses: [{ allows, note: 'known', ...limit }],
     }).every(({ excusedBy }) => excusedBy !== null);
-  expect(excuses({})).toBe(true);
+  if (!excuses({})) return 'no weakness';
   return Object.entries(limits)
     .flatMap(([name, limit]) => (excuses(limit) ? name : []))
     .join(' ');
@@ -86,6 +91,24 @@ test.each([
     expect(listExcusingLimits(violations), `weak reads: ${hasWeakReads}`).toBe(expected);
   }
 });
+
+test('increments that replace lost ones do not prove that a read was only stale', async () => {
+  const history = parseHistory('1 incr 1; 20 read null 0; 21 incr 1; 41 read null 1');
+  const violations = await classifyEvents('counter', history, { ...RUN, hasWeakReads: false });
+  expect(listExcusingLimits(violations, ['lost-write'])).toBe('needs faults');
+});
+
+function classifyTransactions(level: IsolationLevel, events: HistoryEvent[], hasWeakReads = false) {
+  const paired = pair(events);
+  assert(paired.ok, 'the events do not pair up into operations');
+  const columns = columnsOf(paired.history.operations);
+  const history = transactionsOf({ columns, lines: undefined });
+  assert(!('message' in history), 'the operations are not transactions');
+  const result = judgeIsolation(history, level);
+  assert(!('message' in result), 'a value is written twice');
+  const run = { ...RUN, hasWeakReads, matcher: new PatternMatcher(cluster, hasWeakReads, columns) };
+  return classifyWithLostWrites(result, columns, run, UNBOUNDED_SEARCH_LIMITS);
+}
 
 const EARLY_LOSS = '1 append:x 1; 3 r:x null []; 10 append:y 1; 41 r:x null []; 41 r:y null []';
 const TWO_STALE_READS = '10 w:x 1; 20 r:x; 21 r:x null 1; 30 w:y 1; 31 w:z 1; 32 r:y';
@@ -115,25 +138,24 @@ test.each<[IsolationLevel, string, string]>([
     'needs faults',
   ],
 ])('the %s transactions %s are excused by: %s', (level, text, expected) => {
-  const paired = pair(
+  const violations = classifyTransactions(
+    level,
     parseHistory(text).map(({ index, time, process, type, f, value }) => {
       return { index, time, process, type, f: 'txn', value: [[...f.split(':'), value]] };
     }),
   );
-  assert(paired.ok, 'the events do not pair up into operations');
-  const columns = columnsOf(paired.history.operations);
-  const history = transactionsOf({ columns, lines: undefined });
-  assert(!('message' in history), 'the operations are not transactions');
-  const result = judgeIsolation(history, level);
-  assert(!('message' in result), 'a value is written twice');
-  const run = { ...RUN, hasWeakReads: false, matcher: new PatternMatcher(cluster, false, columns) };
-  const violations = classifyWithLostWrites(result, columns, run, UNBOUNDED_SEARCH_LIMITS);
   expect(listExcusingLimits(violations)).toBe(expected);
 });
 
 test.each([
   ['eventual-set', '1 add 1; 3 read null []; 20 add 2; 41 read null [2]', 'needs faults'],
   ['eventual-set', '1 add 1; 20 add 2; 41 read null []', 'faults'],
+  [
+    'eventual-counter',
+    '1 add 1; 2 read null 1; 20 read null 0; 21 add 1; 41 read null 1',
+    'needs faults',
+  ],
+  ['eventual-counter', '1 add 1; 20 read null 1; 21 add 1; 41 read null 1', 'faults'],
   ['kafka', '1 send 7 0; 20 send 8 1; 41 poll {"k":0} {"k":[[1,8]]}', 'needs faults'],
   ['kafka', '1 send 7 0; 20 send 8 1; 21 send 9 2; 41 poll {"k":0} {"k":[[2,9]]}', 'faults'],
 ])('the %s history %s is excused by: %s', async (model, text, expected) => {
@@ -142,3 +164,67 @@ test.each([
   const violations = listEventualViolations(defined(eventual, 'the model is not eventual'), RUN);
   expect(listExcusingLimits(violations)).toBe(expected);
 });
+
+/** Simulates a serial store with overlapping clients. The kill undoes the last 20 transactions. */
+function simulateRollback(
+  seed: string,
+  write: 'w' | 'append',
+  skewSecond?: number,
+): HistoryEvent[] {
+  const random = makeRandom(seed);
+  const events: Omit<HistoryEvent, 'index'>[] = [];
+  const record = (second: number, steps: readonly Json[][]): void => {
+    const head = { process: events.length, node: 'n1', f: 'txn' };
+    const input = steps.map((step) => (step[0] === 'r' ? step.with(2, null) : step));
+    const timeAt = (sign: number) => Math.round((second + 0.04 * sign * random.float()) * SECOND);
+    events.push(
+      { ...head, type: 'invoke', time: timeAt(-1), value: input },
+      { ...head, type: 'ok', time: timeAt(1), value: steps },
+    );
+  };
+  const log: { key: string; value: number; transaction: number }[] = [];
+  const read = (key: string): Json[] => {
+    const values = log.filter((one) => one.key === key).map(({ value }) => value);
+    return ['r', key, write === 'w' ? (values.at(-1) ?? null) : values];
+  };
+  for (let transaction = 0; transaction < 200; transaction++) {
+    if (transaction === 100) log.splice(log.findIndex((one) => one.transaction >= 80));
+    const steps = Array.from({ length: random.integer(1, 4) }, (_, i): Json[] => {
+      const [key, value] = [
+        `k${(transaction >> 4) + random.integer(0, 5)}`,
+        5 * transaction + i + 1,
+      ];
+      if (random.float() < 0.5) return read(key);
+      log.push({ key, value, transaction });
+      return [write, key, value];
+    });
+    record((transaction < 100 ? 9.9 : 12.1) + transaction / 50, steps);
+  }
+  if (skewSecond !== undefined) {
+    record(skewSecond, [read('a'), [write, 'b', 1]]);
+    record(skewSecond, [read('b'), [write, 'a', 1]]);
+    log.push(...['a', 'b'].map((key) => ({ key, value: 1, transaction: 0 })));
+  }
+  record(41, [...new Set(log.map(({ key }) => key))].map(read));
+  return events.toSorted((a, b) => a.time - b.time).map((event, index) => ({ ...event, index }));
+}
+
+test.each([
+  ['w', 'strict-serializable'],
+  ['w', 'serializable'],
+  ['append', 'strict-serializable'],
+  ['append', 'serializable'],
+] as const)(
+  'a rollback of %s at %s excuses its cycles, and no unrelated write skew',
+  (write, level) => {
+    for (let seed = 0; seed < 12; seed++) {
+      const classify = (skewSecond?: number) =>
+        classifyTransactions(level, simulateRollback(`${seed}`, write, skewSecond), seed % 2 === 0);
+      const violations = classify();
+      // Without real time, the lost writes of registers may fit elsewhere in the order.
+      if (violations.length === 0 && level === 'serializable') continue;
+      expect(listExcusingLimits(violations, ['lost-write']), `${seed}`).toBe('needs faults');
+      expect(listExcusingLimits(classify([5, 11.7, 15][seed % 3])), `${seed}`).toBe('no weakness');
+    }
+  },
+);

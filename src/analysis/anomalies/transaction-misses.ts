@@ -19,11 +19,19 @@ export function transactionStepsOf(transaction: Operation): readonly (readonly J
   return asArrayOrEmpty(outcome === 'ok' ? output : input).map((step) => asArrayOrEmpty(step));
 }
 
-/** Yields the id of each transaction that missed a write which the level required it to read, with the newest such write. */
+export function toCanonicalValues(value: Json | undefined = null): readonly string[] {
+  if (value === null) return [];
+  return Array.isArray(value) ? asArrayOrEmpty(value).map(canonicalJson) : [canonicalJson(value)];
+}
+
+/** The oldest and the newest of the acknowledged writes that a read missed. */
+type MissedWrites = Readonly<Record<'oldest' | 'newest', TransactionWrite>>;
+
+/** Yields the reads that missed a write which the level requires. `reader` is the id of the transaction. */
 export function* findMissedWrites(
   columns: Columns,
   level: IsolationLevel,
-): Generator<readonly [reader: number, write: TransactionWrite]> {
+): Generator<MissedWrites & { readonly reader: number }> {
   const isRealTime = impliesLevel(level, 'strong-snapshot-isolation');
   if (!isRealTime && !impliesLevel(level, 'strong-session-snapshot-isolation')) return;
   const cursor = new Cursor(columns);
@@ -44,8 +52,8 @@ export function* findMissedWrites(
     const { id, invoke, outcome } = cursor.at(row);
     for (const [stepType, name = null, value = null] of transactionStepsOf(cursor)) {
       if (stepType !== 'r' || outcome !== 'ok') continue;
-      const write = finders.get(scopeOf(canonicalJson(name)))?.(value, invoke);
-      if (write !== undefined) yield [id, write];
+      const missed = finders.get(scopeOf(canonicalJson(name)))?.(value, invoke);
+      if (missed !== undefined) yield { reader: id, ...missed };
     }
   }
 }
@@ -53,20 +61,27 @@ export function* findMissedWrites(
 /** @param writes - the writes of one key, in the order of their invocations */
 function makeMissFinder(
   writes: readonly TransactionWrite[],
-): (value: Json, readAt: number) => TransactionWrite | undefined {
+): (value: Json, readAt: number) => MissedWrites | undefined {
   const completions = new Map(writes.map((write) => [write.value, write.return]));
   const acknowledged = new PrefixMaximumIndex(
     writes,
     (write) => write.return,
     (write) => write.invoke,
   );
+  const firstOverwrite = new PrefixMaximumIndex(
+    writes,
+    (write) => -write.invoke,
+    (write) => -write.return,
+  );
   return (value, readAt) => {
     if (Array.isArray(value)) {
-      const elements = new Set(asArrayOrEmpty(value).map(canonicalJson));
-      return writes.findLast((write) => write.return < readAt && !elements.has(write.value));
+      const elements = new Set(toCanonicalValues(value));
+      const missed = writes.filter((write) => write.return < readAt && !elements.has(write.value));
+      return missed[0] && { oldest: missed[0], newest: missed.at(-1) ?? missed[0] };
     }
     const appliedBy = completions.get(canonicalJson(value)) ?? (value === null ? -1 : Infinity);
     const newest = acknowledged.highestBefore(readAt);
-    return newest !== undefined && newest.invoke > appliedBy ? newest : undefined;
+    if (newest === undefined || newest.invoke <= appliedBy) return undefined;
+    return { oldest: firstOverwrite.highestBefore(-appliedBy) ?? newest, newest };
   };
 }

@@ -2,19 +2,17 @@ import {
   type Columns,
   Cursor,
   type IsolationResult,
-  type Json,
   judgeIsolation,
   type Operation,
   type ReportedAnomaly,
   Table,
   transactionsOf,
 } from '../../../checker/index.ts';
-import { canonicalJson, asArrayOrEmpty } from '../../../checker/internal.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import { defined } from '../../lib/assert.ts';
 import { formatAnomaly, forbiddenAnomalies } from '../../results/run-isolation.ts';
 import type { ConditionTimeline, ViolationTiming } from './conditions.ts';
 import { tallyIsolationAnomaly } from './diagnosis/from-verdict.ts';
-import { type FinalReadsInterval, isInvokedIn, listFinalRounds } from './convergence.ts';
 import type { PatternMatcher } from './diagnosis/patterns.ts';
 import {
   addTallies,
@@ -24,10 +22,12 @@ import {
 } from './diagnosis/tally.ts';
 import type { SearchLimits } from './relaxation.ts';
 import {
-  findMissedWrites,
-  transactionStepsOf,
-  type TransactionWrite,
-} from './transaction-misses.ts';
+  type FinalRounds,
+  findLostWritesInAnyRound,
+  type LostWrite,
+} from './transaction-losses.ts';
+import { findMissedWrites, type TransactionWrite } from './transaction-misses.ts';
+import { findPossibleRollbacks, listVersions } from './transaction-rollbacks.ts';
 import { isCoveredByExcuseOfAny, type ViolationGroup } from './violation.ts';
 
 /** Maps the anomaly names of Adya and Elle to Gong's anomaly kinds. */
@@ -88,9 +88,7 @@ export function listIsolationViolations(
   }));
 }
 
-interface FinalReadOptions extends FinalReadsInterval {
-  readonly auditRoundsNs?: readonly number[];
-  readonly hasWeakReads: boolean;
+interface FinalReadOptions extends FinalRounds {
   readonly matcher?: PatternMatcher;
   readonly conditions?: ConditionTimeline;
 }
@@ -119,28 +117,77 @@ function separateLostWrites(
   const { matcher, conditions } = options;
   const reported = listIsolationViolations(result, matcher, conditions);
   const { lost, rolledBack, gone } = findLostWritesInAnyRound(columns, options);
-  const [first] = lost;
-  if (first === undefined) return [...listRollbacks(rolledBack, reported), ...reported];
-  const explanation =
-    `the final reads of ${first.key} miss ${first.value}, ` +
-    `which a committed transaction wrote (line ${first.id + 1})`;
-  const newest = lost.reduce((a, b) => (b.invoke > a.invoke ? b : a));
-  const span = [newest.id, newest.finalRead].map((id) => matcher?.findOperation(id));
-  const loss: ViolationGroup = {
-    kind: 'lost-write',
-    key: null,
-    f: 'txn',
-    count: lost.length,
-    explanation,
-    ...(span.every((one) => one !== undefined) && conditions?.findTiming(span)),
-    tallies: matcher === undefined ? [] : tallyLostWrites(lost, explanation, matcher),
+  const isAffected = (one: Operation): boolean =>
+    lost.length > 0 &&
+    [...listVersions(one, 'read'), ...listVersions(one, 'written')].some((each) => gone.has(each));
+  const recheck: Recheck = (ids) => {
+    const rest = recheckWithout(
+      (one) => ids.has(one.id) || isAffected(one),
+      columns,
+      result,
+      limits,
+    );
+    return rest && listIsolationViolations(rest, matcher, conditions).filter(mayFollowFromLoss);
   };
-  const rechecked = recheckWithoutLostWrites(gone, columns, result, limits);
-  if (rechecked === undefined) return [loss, ...reported];
-  const rest = listIsolationViolations(rechecked, matcher, conditions);
-  const isIndependent = ({ kind }: ViolationGroup): boolean =>
-    KINDS_UNRELATED_TO_LOST_WRITES.has(kind);
-  return [loss, ...reported.filter(isIndependent), ...rest.filter((each) => !isIndependent(each))];
+  const rest = lost.length > 0 ? recheck(new Set()) : undefined;
+  const anomalies = rest
+    ? [...reported.filter((one) => !mayFollowFromLoss(one)), ...rest]
+    : reported;
+  return [
+    ...(lost.length > 0 ? groupLostWrites(lost, options) : listRollbacks(rolledBack, reported)),
+    ...markEffectsOfRollbacks(anomalies, columns, options, recheck),
+  ];
+}
+
+/** Returns the anomalies that remain without the lost transactions and those in `ids`. */
+type Recheck = (ids: ReadonlySet<number>) => readonly ViolationGroup[] | undefined;
+
+function mayFollowFromLoss({ kind }: ViolationGroup): boolean {
+  return !KINDS_UNRELATED_TO_LOST_WRITES.has(kind);
+}
+
+/** Extends the excuse for lost writes to the anomalies that an unproven loss explains. */
+function markEffectsOfRollbacks(
+  anomalies: readonly ViolationGroup[],
+  columns: Columns,
+  { matcher, conditions, finalReadsNs }: FinalReadOptions,
+  recheck: Recheck,
+): readonly ViolationGroup[] {
+  if (!matcher || !conditions || !anomalies.some(mayFollowFromLoss)) return anomalies;
+  const { ids, timing } = findPossibleRollbacks(columns, { matcher, conditions, finalReadsNs });
+  const rest = ids.size > 0 ? recheck(ids) : undefined;
+  if (rest === undefined) return anomalies;
+  const mark = (one: ViolationGroup): ViolationGroup =>
+    mayFollowFromLoss(one) ? { ...one, ...timing, suspectedKind: 'lost-write' } : one;
+  const others = anomalies.filter(({ kind }) => rest.every((one) => one.kind !== kind));
+  return [...others.map(mark), ...rest];
+}
+
+/** Divides the lost writes by the events that can explain them. */
+function groupLostWrites(
+  lost: readonly LostWrite[],
+  { matcher, conditions }: FinalReadOptions,
+): readonly ViolationGroup[] {
+  const findTiming = ({ id, finalRead }: LostWrite): ViolationTiming | undefined => {
+    const span = [id, finalRead].map((one) => matcher?.findOperation(one));
+    return span.every((one) => one !== undefined) ? conditions?.findTiming(span) : undefined;
+  };
+  const groups = Map.groupBy(lost, (write) => JSON.stringify(findTiming(write)));
+  return Array.from(groups.values(), (writes) => {
+    const first = defined(writes[0], 'a group is empty');
+    const explanation =
+      `the final reads of ${first.key} miss ${first.value}, ` +
+      `which a committed transaction wrote (line ${first.id + 1})`;
+    return {
+      kind: 'lost-write',
+      key: null,
+      f: 'txn',
+      count: writes.length,
+      explanation,
+      ...findTiming(first),
+      tallies: matcher === undefined ? [] : tallyLostWrites(writes, explanation, matcher),
+    };
+  });
 }
 
 /**
@@ -153,10 +200,12 @@ function addMissesWithOtherTiming(
   { matcher, conditions }: FinalReadOptions,
 ): readonly ViolationGroup[] {
   const kind = 'stale-or-lost';
-  const hasMisses = found.some((one) => one.kind === kind || one.kind === 'lost-write');
+  const hasMisses = found.some(
+    (one) => one.kind === kind || (one.suspectedKind ?? one.kind) === 'lost-write',
+  );
   if (!hasMisses || matcher === undefined || conditions === undefined) return found;
   const violations = [...found];
-  for (const [reader, write] of misses) {
+  for (const { reader, newest: write } of misses) {
     const [missed, observer] = [write.id, reader].map((id) => matcher.findOperation(id));
     if (missed === undefined || observer === undefined) continue;
     const timing = conditions.findTiming([missed, observer]);
@@ -216,118 +265,20 @@ function tallyLostWrites(
   return addTallies([], tallies);
 }
 
-/** The ids of a final read that misses the write, and of the last read that returned it. */
-interface LostWrite extends TransactionWrite {
-  readonly finalRead: number;
-  readonly seenBy: number | undefined;
-}
-
-function toCanonicalValues(value: Json | undefined = null): readonly string[] {
-  if (value === null) return [];
-  return Array.isArray(value) ? asArrayOrEmpty(value).map(canonicalJson) : [canonicalJson(value)];
-}
-
-/** A write is lost if one round of an audit misses it, even if another round returns it. */
-function findLostWritesInAnyRound(
-  columns: Columns,
-  options: FinalReadOptions,
-): ReturnType<typeof findLostWrites> {
-  const rounds = listFinalRounds(options.finalReadsNs, options.auditRoundsNs);
-  for (const round of rounds.length > 1 ? rounds : []) {
-    const found = findLostWrites(columns, { ...options, ...round });
-    if (found.lost.length > 0) return found;
-  }
-  return findLostWrites(columns, options);
-}
-
-/** Returns the lost acknowledged writes, and `KEY VALUE` for every write that did not survive. */
-function findLostWrites(
-  columns: Columns,
-  options: FinalReadOptions,
-): {
-  readonly lost: readonly LostWrite[];
-  /** The unacknowledged writes that were read and did not survive. */
-  readonly rolledBack: readonly TransactionWrite[];
-  readonly gone: ReadonlySet<string>;
-} {
-  const writes: TransactionWrite[] = [];
-  const finals = new Map<
-    string,
-    { id: number; nodes: Set<string | undefined>; values: Set<string> }
-  >();
-  const lastReads = new Map<string, number>();
-  let hasLists = false;
-  const cursor = new Cursor(columns);
-  for (let row = 0; row < columns.size; row++) {
-    const { id, invoke, return: end, node, outcome, invokeTime } = cursor.at(row);
-    for (const [stepType, name = null, value = null] of transactionStepsOf(cursor)) {
-      const key = canonicalJson(name);
-      hasLists ||= stepType === 'append';
-      if (stepType !== 'r')
-        writes.push({ id, invoke, return: end, key, value: canonicalJson(value) });
-      else if (outcome === 'ok' && isInvokedIn(options, { invokeTime })) {
-        const final = finals.get(key) ?? { id, nodes: new Set(), values: new Set() };
-        final.nodes.add(node);
-        for (const each of toCanonicalValues(value)) final.values.add(each);
-        finals.set(key, final);
-      } else if (outcome === 'ok') {
-        // Only the newest element of a list is recorded, so that the pass stays linear.
-        lastReads.set(
-          `${key} ${canonicalJson(Array.isArray(value) ? (value.at(-1) ?? null) : value)}`,
-          id,
-        );
-      }
-    }
-  }
-  const missing = [...Map.groupBy(writes, ({ key }) => key)].flatMap(([key, keyWrites]) => {
-    const final = finals.get(key);
-    if (final === undefined) return [];
-    const shown = keyWrites.filter(({ value }) => final.values.has(value));
-    const others = keyWrites.filter(({ value }) => !final.values.has(value));
-    // Final reads of transactions are not repeated, so a single weak read may just be stale.
-    const isConclusive = !options.hasWeakReads || final.nodes.size > 1;
-    if (hasLists) {
-      const newest = shown.reduce((max, { invoke }) => Math.max(max, invoke), -1);
-      // A list that contains a later append but not this append cannot be merely stale.
-      return others.filter((write) => isConclusive || write.return < newest);
-    }
-    const appliedBy = shown.reduce((max, write) => Math.max(max, write.return), -1);
-    const isKnown = isConclusive && shown.length === final.values.size;
-    return isKnown ? others.filter(({ invoke }) => invoke > appliedBy) : [];
-  });
-  return {
-    lost: missing
-      .filter((write) => write.return < Infinity)
-      .map((write) => ({
-        ...write,
-        finalRead: finals.get(write.key)?.id ?? -1,
-        seenBy: lastReads.get(`${write.key} ${write.value}`),
-      })),
-    rolledBack: missing.filter(
-      (write) => write.return === Infinity && lastReads.has(`${write.key} ${write.value}`),
-    ),
-    gone: new Set(missing.map(({ key, value }) => `${key} ${value}`)),
-  };
-}
-
 /**
- * Rechecks the history with an unknown outcome for every transaction that wrote or read a value in
- * `gone`. Returns undefined if the check did not finish.
+ * Rechecks the history with an unknown outcome for every affected transaction. Returns undefined if
+ * the check did not finish.
  */
-function recheckWithoutLostWrites(
-  gone: ReadonlySet<string>,
+function recheckWithout(
+  isAffected: (transaction: Operation) => boolean,
   columns: Columns,
   { isolation }: IsolationResult,
   { now, leftNs, memoryBytesMax }: SearchLimits,
 ): IsolationResult | undefined {
   const deadlineNs = now() + leftNs;
   const cursor = new Cursor(columns);
-  const isAffected = (row: number): boolean =>
-    transactionStepsOf(cursor.at(row)).some(([, key = null, value]) =>
-      toCanonicalValues(value).some((each) => gone.has(`${canonicalJson(key)} ${each}`)),
-    );
   const rows = Array.from({ length: columns.size }, (_, row) => row);
-  const weakened = new Table(columns).select(rows, isAffected).columns;
+  const weakened = new Table(columns).select(rows, (row) => isAffected(cursor.at(row))).columns;
   const read = transactionsOf({ columns: weakened, lines: undefined });
   if ('message' in read) return undefined;
   const isOver = (): boolean => now() > deadlineNs;

@@ -8,7 +8,7 @@ import type { AfterLeaderKillPredicate } from './leader-kills.ts';
 /** The violations of one kind that one operation type (`f`) observed on one key. */
 export interface ViolationGroup extends ViolationTiming {
   readonly kind: AnomalyKind;
-  /** The kind that further final reads could have proved. Its excuse also covers these violations. */
+  /** The unproven kind that would explain the violations. Its excuse also covers these violations. */
   readonly suspectedKind?: AnomalyKind | undefined;
   /** Null if the violation concerns no single key or the key is unknown. */
   readonly key: string | null;
@@ -31,7 +31,7 @@ export function isCoveredByExcuseOfAny(
 ): boolean {
   return violations.some(
     (one) =>
-      [kind, 'lost-write'].includes(one.suspectedKind ?? one.kind) &&
+      [kind, 'lost-write'].includes((one.kind === 'other' && one.suspectedKind) || one.kind) &&
       (one.precedingFaults ?? Infinity) <= precedingFaults &&
       unmetConditions.every((condition) => one.unmetConditions?.includes(condition)),
   );

@@ -121,12 +121,12 @@ export interface Evidence {
 /** Counts the anomalies of a history, and keeps the first example of each. */
 export class AnomalyCollector {
   readonly #found = new Map<EventualAnomalyName, { count: number; readonly first: Evidence }>();
-  readonly #newestLosses = new Map<EventualAnomalyName, Operation>();
+  readonly #lastBeforeLosses = new Map<EventualAnomalyName, Operation>();
 
-  /** @param lost - the update that is missing, if the anomaly identifies one */
+  /** @param lost - the missing update, or a read that precedes the loss */
   add(name: EventualAnomalyName, describe: () => Evidence, lost?: Operation): void {
-    if (lost && lost.id > (this.#newestLosses.get(name)?.id ?? -1))
-      this.#newestLosses.set(name, lost);
+    if (lost && lost.id > (this.#lastBeforeLosses.get(name)?.id ?? -1))
+      this.#lastBeforeLosses.set(name, lost);
     const known = this.#found.get(name);
     if (known === undefined) this.#found.set(name, { count: 1, first: describe() });
     else known.count++;
@@ -141,7 +141,7 @@ export class AnomalyCollector {
       const operations = [...new Map(listed.map((one) => [one.line, one])).values()].toSorted(
         (a, b) => a.line - b.line,
       );
-      const newestLoss = this.#newestLosses.get(name);
+      const lastBeforeLoss = this.#lastBeforeLosses.get(name);
       return {
         name,
         ...CATALOG[name],
@@ -150,7 +150,7 @@ export class AnomalyCollector {
         sentence,
         operations,
         line: listed.at(-1)?.line ?? null,
-        ...(newestLoss && { newestLoss: toReported(newestLoss) }),
+        ...(lastBeforeLoss && { lastBeforeLoss: toReported(lastBeforeLoss) }),
       };
     });
   }

@@ -1,6 +1,7 @@
 import type { Operation } from '../../../checker/index.ts';
 import { countValuesBelow } from '../../lib/binary-search.ts';
-import { formatValue } from './anomalies.ts';
+import { PrefixMaximumIndex } from '../anomalies/running-maximum.ts';
+import { type Evidence, formatValue } from './anomalies.ts';
 import { readerOf } from './history.ts';
 import {
   type CheckContext,
@@ -53,22 +54,55 @@ function checkCounter(object: ObjectHistory, context: CheckContext): ObjectOutco
   const isPossibleWithFailed = toMembershipTest(withFailed || []);
   const describeChoice = (): string =>
     unknown.length === 0 ? '' : `, or with unknown ones to ${formatRanges(possible)}`;
+  const findLossStart = wrong.length > 0 ? makeLossStartFinder(acknowledged, object) : undefined;
   for (const read of wrong) {
     const value = Number(read.output);
     const isAbove = value > (possible.at(-1)?.[1] ?? sum);
     const isOfFailed = isPossibleWithFailed(value);
     const bound = value < sum ? 'missing-sum' : isAbove ? 'excess-sum' : 'wrong-sum';
-    anomalies.add(isOfFailed ? 'failed-update' : isGrowOnly ? bound : 'wrong-sum', () => ({
+    const name = isOfFailed ? 'failed-update' : isGrowOnly ? bound : 'wrong-sum';
+    const describe = (): Evidence => ({
       key,
       sentence:
         `the final read on ${readerOf(read)} returned ${value}, but the acknowledged updates add up ` +
         `to ${sum}${describeChoice()}${isOfFailed ? '; failed updates would explain the difference' : ''}`,
       operations: [finalReads.find(({ output }) => output !== read.output), read],
-    }));
+    });
+    anomalies.add(name, describe, name === 'missing-sum' ? findLossStart?.(read) : undefined);
   }
   const isIdle = acknowledged.every((update) => amountOf(update) === 0);
   const undecided = isIdle ? 'no acknowledged update changed the counter' : undefined;
   return { undecided, isMeasured: isGrowOnly };
+}
+
+/**
+ * Returns a function that finds the last read of a node whose value, with the updates that began
+ * after that read, exceeds a final read of the same node.
+ */
+function makeLossStartFinder(
+  acknowledged: readonly Operation[],
+  { reads, finalNs }: ObjectHistory,
+): (finalRead: Operation) => Operation | undefined {
+  const starts = acknowledged.map(({ invoke }) => invoke);
+  let total = 0;
+  const sums = [0, ...acknowledged.map((update) => (total += amountOf(update)))];
+  const dueAfter = (read: Operation): number =>
+    Number(read.output) + total - (sums[countValuesBelow(starts, read.return)] ?? total);
+  const byReader = Map.groupBy(
+    reads.filter(({ returnTime }) => returnTime < finalNs),
+    readerOf,
+  );
+  const indexes = new Map(
+    Array.from(byReader, ([reader, own]) => [
+      reader,
+      new PrefixMaximumIndex(
+        own,
+        (read) => -dueAfter(read),
+        (read) => read.invoke,
+      ),
+    ]),
+  );
+  return (read) => indexes.get(readerOf(read))?.highestBefore(-Number(read.output));
 }
 
 /** A read below the sum of the first acknowledged updates misses one of them, at best the last. */
