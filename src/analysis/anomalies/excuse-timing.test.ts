@@ -110,6 +110,20 @@ function classifyTransactions(level: IsolationLevel, events: HistoryEvent[], has
   return classifyWithLostWrites(result, columns, run, UNBOUNDED_SEARCH_LIMITS);
 }
 
+const parseTransactions = (text: string) =>
+  parseHistory(text).map(({ index, time, process, type, f, value }) => {
+    return { index, time, process, type, f: 'txn', value: [[...f.split(':'), value]] };
+  });
+
+test.each([
+  ['10 append:x 1; 20 r:x null []; 21 r:x null [1]', 'no weakness'],
+  ['10 w:x 1; 20 r:x; 21 r:x null 1', 'no weakness'],
+  ['10 w:x 1; 12.5 r:x; 13 r:x null 1; 20 r:x', 'needs faults'],
+])('a weakness for lost writes alone excuses the transactions %s by: %s', (text, expected) => {
+  const violations = classifyTransactions('strict-serializable', parseTransactions(text));
+  expect(listExcusingLimits(violations, ['lost-write'])).toBe(expected);
+});
+
 const EARLY_LOSS = '1 append:x 1; 3 r:x null []; 10 append:y 1; 41 r:x null []; 41 r:y null []';
 const TWO_STALE_READS = '10 w:x 1; 20 r:x; 21 r:x null 1; 30 w:y 1; 31 w:z 1; 32 r:y';
 
@@ -138,12 +152,7 @@ test.each<[IsolationLevel, string, string]>([
     'needs faults',
   ],
 ])('the %s transactions %s are excused by: %s', (level, text, expected) => {
-  const violations = classifyTransactions(
-    level,
-    parseHistory(text).map(({ index, time, process, type, f, value }) => {
-      return { index, time, process, type, f: 'txn', value: [[...f.split(':'), value]] };
-    }),
-  );
+  const violations = classifyTransactions(level, parseTransactions(text));
   expect(listExcusingLimits(violations)).toBe(expected);
 });
 
@@ -203,7 +212,9 @@ function simulateRollback(
   if (skewSecond !== undefined) {
     record(skewSecond, [read('a'), [write, 'b', 1]]);
     record(skewSecond, [read('b'), [write, 'a', 1]]);
-    log.push(...['a', 'b'].map((key) => ({ key, value: 1, transaction: 0 })));
+    // No read confirms a write skew that precedes the rollback.
+    if (skewSecond > 11.5)
+      log.push(...['a', 'b'].map((key) => ({ key, value: 1, transaction: 0 })));
   }
   record(41, [...new Set(log.map(({ key }) => key))].map(read));
   return events.toSorted((a, b) => a.time - b.time).map((event, index) => ({ ...event, index }));
@@ -224,7 +235,9 @@ test.each([
       // Without real time, the lost writes of registers may fit elsewhere in the order.
       if (violations.length === 0 && level === 'serializable') continue;
       expect(listExcusingLimits(violations, ['lost-write']), `${seed}`).toBe('needs faults');
-      expect(listExcusingLimits(classify([5, 11.7, 15][seed % 3])), `${seed}`).toBe('no weakness');
+      expect(listExcusingLimits(classify([10.8, 11.7, 15][seed % 3])), `${seed}`).toBe(
+        'no weakness',
+      );
     }
   },
 );

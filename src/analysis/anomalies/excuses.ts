@@ -27,9 +27,10 @@ const IMPLIED_ANOMALY_KINDS: Partial<Record<AnomalyKind, readonly AnomalyKind[]>
 
 function allowsAnomalyKind(
   allowed: readonly AnomalyKind[],
-  { kind, suspectedKind }: ViolationGroup,
+  { kind, suspectedKind, isLossRefuted = false }: ViolationGroup,
 ): boolean {
-  return allowed.some(
+  const applicable = allowed.filter((each) => !isLossRefuted || each !== 'lost-write');
+  return applicable.some(
     (each) =>
       each === kind ||
       each === suspectedKind ||

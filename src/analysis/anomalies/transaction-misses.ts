@@ -27,11 +27,16 @@ export function toCanonicalValues(value: Json | undefined = null): readonly stri
 /** The oldest and the newest of the acknowledged writes that a read missed. */
 type MissedWrites = Readonly<Record<'oldest' | 'newest', TransactionWrite>>;
 
-/** Yields the reads that missed a write which the level requires. `reader` is the id of the transaction. */
+export interface TransactionMiss extends MissedWrites {
+  /** The id of the reading transaction. */
+  readonly reader: number;
+}
+
+/** Yields the reads that missed a write which the level requires. */
 export function* findMissedWrites(
   columns: Columns,
   level: IsolationLevel,
-): Generator<MissedWrites & { readonly reader: number }> {
+): Generator<TransactionMiss> {
   const isRealTime = impliesLevel(level, 'strong-snapshot-isolation');
   if (!isRealTime && !impliesLevel(level, 'strong-session-snapshot-isolation')) return;
   const cursor = new Cursor(columns);

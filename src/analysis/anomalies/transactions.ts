@@ -26,8 +26,16 @@ import {
   findLostWritesInAnyRound,
   type LostWrite,
 } from './transaction-losses.ts';
-import { findMissedWrites, type TransactionWrite } from './transaction-misses.ts';
-import { findPossibleRollbacks, listVersions } from './transaction-rollbacks.ts';
+import {
+  findMissedWrites,
+  type TransactionMiss,
+  type TransactionWrite,
+} from './transaction-misses.ts';
+import {
+  findMissOfSurvivor,
+  findPossibleRollbacks,
+  listVersions,
+} from './transaction-rollbacks.ts';
 import { isCoveredByExcuseOfAny, type ViolationGroup } from './violation.ts';
 
 /** Maps the anomaly names of Adya and Elle to Gong's anomaly kinds. */
@@ -101,7 +109,7 @@ export function classifyWithLostWrites(
   limits: SearchLimits,
 ): readonly ViolationGroup[] {
   const found = separateLostWrites(result, columns, options, limits);
-  return addMissesWithOtherTiming(found, findMissedWrites(columns, result.isolation), options);
+  return addUncoveredMisses(found, result, columns, options);
 }
 
 /**
@@ -191,13 +199,14 @@ function groupLostWrites(
 }
 
 /**
- * The violations have the timing of one example each. This function adds the reads that missed a
- * write at a time when the excuse for those examples may not apply.
+ * The violations describe one example each. This function adds the missed writes to which an excuse
+ * for those examples may not apply: those of another time, and one that evidently was not lost.
  */
-function addMissesWithOtherTiming(
+function addUncoveredMisses(
   found: readonly ViolationGroup[],
-  misses: ReturnType<typeof findMissedWrites>,
-  { matcher, conditions }: FinalReadOptions,
+  { isolation }: IsolationResult,
+  columns: Columns,
+  { matcher, conditions, finalReadsNs, hasWeakReads }: FinalReadOptions,
 ): readonly ViolationGroup[] {
   const kind = 'stale-or-lost';
   const hasMisses = found.some(
@@ -205,18 +214,33 @@ function addMissesWithOtherTiming(
   );
   if (!hasMisses || matcher === undefined || conditions === undefined) return found;
   const violations = [...found];
-  for (const { reader, newest: write } of misses) {
+  const add = ({ reader, newest: write }: TransactionMiss, isLossRefuted: boolean): void => {
     const [missed, observer] = [write.id, reader].map((id) => matcher.findOperation(id));
-    if (missed === undefined || observer === undefined) continue;
+    if (missed === undefined || observer === undefined) return;
     const timing = conditions.findTiming([missed, observer]);
-    if (isCoveredByExcuseOfAny(violations, kind, timing)) continue;
+    if (!isLossRefuted && isCoveredByExcuseOfAny(violations, kind, timing)) return;
     const explanation =
       `a read of ${write.key} (line ${reader + 1}) misses ${write.value}, ` +
       `which a committed transaction wrote (line ${write.id + 1})`;
     const context = makeTallyContext(write, explanation, matcher);
     const tallies = tallyViolations({ kind, observer, missed }, 1, context);
-    violations.push({ kind, key: null, f: 'txn', count: 1, explanation, ...timing, tallies });
-  }
+    violations.push({
+      kind,
+      key: null,
+      f: 'txn',
+      count: 1,
+      explanation,
+      ...timing,
+      isLossRefuted,
+      tallies,
+    });
+  };
+  const misses = [...findMissedWrites(columns, isolation)];
+  // A lagging replica may still return a write that is lost.
+  const stale =
+    !hasWeakReads && findMissOfSurvivor(columns, misses, { matcher, conditions, finalReadsNs });
+  if (stale) add(stale, true);
+  for (const miss of misses) add(miss, false);
   return violations;
 }
 

@@ -10,6 +10,8 @@ export interface ViolationGroup extends ViolationTiming {
   readonly kind: AnomalyKind;
   /** The unproven kind that would explain the violations. Its excuse also covers these violations. */
   readonly suspectedKind?: AnomalyKind | undefined;
+  /** True if a later read observed the missed transaction, so that no excuse for lost writes applies. */
+  readonly isLossRefuted?: boolean;
   /** Null if the violation concerns no single key or the key is unknown. */
   readonly key: string | null;
   /** The function of the operations that observed the violation; null if it is unknown. */
