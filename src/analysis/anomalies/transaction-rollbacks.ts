@@ -40,7 +40,7 @@ export function findPossibleRollbacks(
     const shown = losses.filter(({ writer }) => !confirmed.has(writer.id));
     if (shown.length === 0) continue;
     for (const { writer, reader } of shown) witnesses.push(writer, reader);
-    // A rollback ends at the last survivor that precedes the evident losses.
+    // The undone transactions follow the last survivor that precedes the evident losses.
     const firstNs = findFirstInvocationNs(shown);
     const startNs = confirmed
       .values()
