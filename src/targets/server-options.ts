@@ -18,6 +18,8 @@ export interface ServerOptionRules {
   readonly controlled: RegExp;
   /** The options that a setting of the target determines, and the names of these settings. */
   readonly replacedBy?: Readonly<Record<string, string>>;
+  /** The options that each session of Gong's clients sets for itself. */
+  readonly overridden?: readonly string[];
 }
 
 /** @throws UserError (`usage`, GONG-E950) */
@@ -42,7 +44,7 @@ export function readServerOptions(
 
 function findProblem(
   target: string,
-  { controlled, replacedBy = {} }: ServerOptionRules,
+  { controlled, replacedBy = {}, overridden = [] }: ServerOptionRules,
   { name, canonical, value }: ServerOption,
   earlier: ServerOptions,
 ): { readonly why: string; readonly fix: string } | undefined {
@@ -57,6 +59,10 @@ function findProblem(
   if (Object.hasOwn(replacedBy, canonical)) {
     const setting = `${target}.${replacedBy[canonical]}`;
     return { why: `the setting ${setting} determines this option`, fix: `pass --set ${setting}=…` };
+  }
+  if (overridden.includes(canonical)) {
+    const why = "each session of Gong's clients overrides this option, so it would have no effect";
+    return { why, fix: 'remove the option' };
   }
   if (controlled.test(canonical)) {
     return {

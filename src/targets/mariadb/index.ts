@@ -117,7 +117,7 @@ export function makeTidbTarget(): Target {
       // Read committed takes effect only in pessimistic transactions.
       const mode = config.isolation === 'read-committed' ? 'pessimistic' : config['txnMode'];
       await query(`SET SESSION tidb_txn_mode = '${mode}', tidb_retry_limit = 0`);
-      return undefined;
+      return {};
     },
     // The version of MySQL that TiDB imitates comes first: `8.0.11-TiDB-v8.5.0`.
     readVersion: async (query) => (await readVersion(query))?.replace(/.*-TiDB-v?/, ''),

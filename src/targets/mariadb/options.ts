@@ -7,8 +7,11 @@ const CONTROLLED_OPTIONS = [
   'innodb-log-group-home-dir innodb-undo-directory lc-messages-dir log-error networking',
   'no-defaults pid-file plugin-dir port socket tmpdir user version wsrep-cluster-address',
   'wsrep-cluster-name wsrep-new-cluster wsrep-node-address wsrep-node-name wsrep-on',
-  'wsrep-provider wsrep-sst-method wsrep-sst-receive-address wsrep-sync-wait',
+  'wsrep-provider wsrep-sst-method wsrep-sst-receive-address',
 ].flatMap((line) => line.split(' '));
+
+/** The variables that `prepareMariadbSession` sets, besides those of `REPLACED_BY`. */
+const SESSION_OPTIONS = ['autocommit', 'wsrep-retry-autocommit', 'wsrep-sync-wait'];
 
 const REPLACED_BY = {
   'transaction-isolation': 'isolation',
@@ -19,6 +22,7 @@ export const GALERA_PROVIDER_OPTIONS = 'wsrep-provider-options';
 
 const KNOWN_OPTIONS = [
   ...CONTROLLED_OPTIONS,
+  ...SESSION_OPTIONS,
   ...Object.keys(REPLACED_BY),
   'log-bin',
   'sync-binlog',
@@ -40,6 +44,7 @@ export const MARIADB_OPTION_RULES: ServerOptionRules = {
   },
   controlled: new RegExp(`^(?:${CONTROLLED_OPTIONS.join('|')})$`),
   replacedBy: REPLACED_BY,
+  overridden: SESSION_OPTIONS,
 };
 
 /** Returns the value of an option, with `0` for every way to turn it off. */

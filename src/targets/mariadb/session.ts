@@ -1,4 +1,4 @@
-import type { ProvenRollbackPredicate } from '../sql/client.ts';
+import type { ProvenRollbackPredicate, SessionRules } from '../sql/client.ts';
 import type { SqlSettings } from '../sql/settings.ts';
 import { type QueryFunction, levelToSql } from '../sql/wire.ts';
 import { MYSQL_DRIVER_AND_DIALECT } from './wire.ts';
@@ -30,7 +30,7 @@ export async function prepareMariadbSession(
   query: QueryFunction,
   config: SqlSettings,
   { readMode, endpoints }: { readonly readMode: string; readonly endpoints: number },
-): Promise<ProvenRollbackPredicate | undefined> {
+): Promise<Partial<SessionRules>> {
   await setSessionDefaults(query, config);
   if (config['snapshotIsolation'] === 'true')
     await query('SET SESSION innodb_snapshot_isolation = ON');
@@ -42,7 +42,7 @@ export async function prepareMariadbSession(
     ? createGaleraRollbackCheck(await readGaleraViewId(query), syncWait)
     : undefined;
   await setSyncWait(query, syncWait);
-  return check;
+  return check === undefined ? {} : { isRolledBack: check };
 }
 
 /**

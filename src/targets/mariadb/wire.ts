@@ -46,6 +46,7 @@ export const MYSQL_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
     (driver ??= import('mysql2/promise').then((mysql) =>
       createLoginFunction(mysql.createConnection),
     )),
+  runScript: (query, script) => query(script),
   classifyError(error) {
     const number = error instanceof Error && 'errno' in error ? Number(error.errno) : 0;
     // Socket errors have negative numbers.

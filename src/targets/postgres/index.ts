@@ -12,7 +12,6 @@ import {
 import { type QueryFunction, type SqlIsolationLevel } from '../sql/wire.ts';
 import {
   requireIsolationLevel,
-  setIsolationLevel,
   YUGABYTE_ISOLATION_QUERIES,
 } from './isolation.ts';
 import { containerLaunchSpec, localLaunchSpec } from './launch.ts';
@@ -20,6 +19,7 @@ import { findUnloggedTable } from './unlogged-tables.ts';
 import { isYugabyteOutcomeUnknown, PG_DRIVER_AND_DIALECT } from './wire.ts';
 import { findOption } from '../server-options.ts';
 import { listDisabledParameters, POSTGRES_OPTION_RULES } from './options.ts';
+import { prepareCompatibleSession, preparePostgresSession } from './session.ts';
 
 /** The defaults shared by all systems that use PostgreSQL's protocol. */
 export const PG_COMPATIBLE_SYSTEM_BASE: Pick<
@@ -29,7 +29,7 @@ export const PG_COMPATIBLE_SYSTEM_BASE: Pick<
   wire: PG_DRIVER_AND_DIALECT,
   levels: ['read-committed', 'repeatable-read', 'serializable'],
   documentedGuarantee: ({ isolation }) => ({ isolation: toIsolationLevel(isolation) }),
-  prepareSession: (query, { isolation }) => setIsolationLevel(query, isolation),
+  prepareSession: (query, { isolation }, client) => prepareCompatibleSession(query, isolation, client),
   // The packager's name follows the version: `15.18 (Debian 15.18-0+deb12u1)`.
   readVersion: async (query) => (await query('SHOW server_version')).value?.split(' ')[0],
 };
@@ -60,11 +60,11 @@ export function makePostgresTarget(): Target {
         ? { ...PG_COMPATIBLE_SYSTEM_BASE.documentedGuarantee(config, deployment), weaknesses }
         : { ...guaranteeWithStandbys(config), weaknesses: [STANDBY_ORDER_WEAKNESS, ...weaknesses] };
     },
-    prepareSession: async (query, { isolation }) =>
-      setIsolationLevel(
-        query,
-        (await isStandby(query)) ? isolationOnStandby(isolation) : isolation,
-      ),
+    async prepareSession(query, { isolation }, { isLaunched }) {
+      const isPrimary = !(await isStandby(query));
+      const level = isPrimary ? isolation : isolationOnStandby(isolation);
+      return preparePostgresSession(query, level, { isLaunched, isPrimary });
+    },
     readSettings: readDurabilitySettings,
     footprint: { findVolatileData: findUnloggedTable },
     answersAlone: ({ replication }, options) =>
@@ -84,10 +84,10 @@ export function makeYugabyteTarget(): Target {
     ...PG_COMPATIBLE_SYSTEM_BASE,
     name: 'yugabytedb',
     portDefault: 5433,
-    async prepareSession(query, { isolation }) {
-      await setIsolationLevel(query, isolation);
-      return async (error) => !isYugabyteOutcomeUnknown(error);
-    },
+    prepareSession: async (query, { isolation }, client) => ({
+      ...(await prepareCompatibleSession(query, isolation, client)),
+      isRolledBack: async (error) => !isYugabyteOutcomeUnknown(error),
+    }),
     async readSettings(query, { isolation }) {
       await requireIsolationLevel(query, isolation, YUGABYTE_ISOLATION_QUERIES);
       return {};

@@ -1,6 +1,7 @@
 import { usageError } from '../../lib/failure-message.ts';
-import { type QueryFunction, levelToSql, type SqlIsolationLevel } from '../sql/wire.ts';
+import { type QueryFunction, type SqlIsolationLevel } from '../sql/wire.ts';
 import { PG_DRIVER_AND_DIALECT } from './wire.ts';
+import { formatBegin } from './session.ts';
 
 /** Describes how to read the effective isolation level of a system that may substitute another. */
 export interface EffectiveIsolationQueries {
@@ -37,21 +38,13 @@ export const YUGABYTE_ISOLATION_QUERIES: EffectiveIsolationQueries = {
 /** SQLSTATEs for an unknown function and an unknown setting. */
 const UNDEFINED_NAME_SQLSTATES: ReadonlySet<string> = new Set(['42883', '42704']);
 
-export async function setIsolationLevel(
-  query: QueryFunction,
-  level: SqlIsolationLevel,
-): Promise<undefined> {
-  await query(`SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL ${levelToSql(level)}`);
-}
-
 /** @throws UserError (`usage`, GONG-E570) when the server would run transactions at another level */
 export async function requireIsolationLevel(
   query: QueryFunction,
   requested: SqlIsolationLevel,
   { queries, remedies }: EffectiveIsolationQueries,
 ): Promise<void> {
-  await setIsolationLevel(query, requested);
-  const effective = await readEffectiveIsolation(query, queries);
+  const effective = await readEffectiveIsolation(query, requested, queries);
   if (effective === undefined || effective === requested) return;
   const remedy = remedies[requested];
   throw usageError({
@@ -65,10 +58,11 @@ export async function requireIsolationLevel(
 /** Returns the level of a new transaction, from the first query that the server knows. */
 async function readEffectiveIsolation(
   query: QueryFunction,
+  requested: SqlIsolationLevel,
   queries: readonly string[],
 ): Promise<string | undefined> {
   for (const sql of queries) {
-    await query('BEGIN');
+    await query(formatBegin(requested));
     try {
       return (await query(sql)).value?.toLowerCase().replace(' ', '-');
     } catch (error) {

@@ -5,6 +5,7 @@ import {
   KV_TABLE_NAME,
   type SqlDriverAndDialect,
 } from '../sql/wire.ts';
+import { runPostgresScript } from './script.ts';
 
 /**
  * SQLSTATEs that prove that a statement had no effect (PostgreSQL's manual, appendix A).
@@ -43,6 +44,7 @@ export const PG_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
   upsert: `${UPSERT_SQL_PREFIX} excluded.v`,
   append: `${UPSERT_SQL_PREFIX} ${KV_TABLE_NAME}.v || excluded.v`,
   loadDriver: () => (driver ??= import('pg').then((pg) => createLoginFunction(pg.Client))),
+  runScript: runPostgresScript,
   classifyError(error) {
     if (error === MISSING_PASSWORD_ERROR) return { code: '28P01', kind: 'denied' };
     // Socket errors also have a code, but no severity.
@@ -82,12 +84,14 @@ function createLoginFunction(Driver: typeof Client): LoginFunction {
       async query(sql, parameters = []) {
         if (allowsScripts) return client.query(sql).then(() => ({ value: undefined, matched: 0 }));
         let count = 0;
-        const text = sql.replaceAll('?', () => `$${++count}`);
-        const { rows, rowCount } = await client.query<[string]>({
+        const text = parameters.length === 0 ? sql : sql.replaceAll('?', () => `$${++count}`);
+        const result = await client.query<[string]>({
           text,
           values: [...parameters],
           rowMode: 'array',
         });
+        // Of several statements, the first one only sets the isolation level of the second.
+        const { rows, rowCount }: typeof result = Array.isArray(result) ? result[1] : result;
         return { value: rows[0]?.[0], matched: rowCount ?? 0 };
       },
       logOut: () => void client.end().catch(() => {}),

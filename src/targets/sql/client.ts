@@ -10,34 +10,50 @@ import type { QueryFunction, SqlDriverAndDialect } from './wire.ts';
  */
 export type ProvenRollbackPredicate = (error: unknown, query: QueryFunction) => Promise<boolean>;
 
+/** How a client must use one session. The defaults suit a session that has the right isolation level. */
+export interface SessionRules {
+  /** The statement that starts a transaction. */
+  readonly begin: string;
+  /** Returns the function that sends a statement as a transaction of its own. */
+  readonly autocommit: (query: QueryFunction, isMutation: boolean) => QueryFunction;
+  readonly isRolledBack: ProvenRollbackPredicate;
+}
+
+const DEFAULT_SESSION_RULES: SessionRules = {
+  begin: 'BEGIN',
+  autocommit: (query) => query,
+  isRolledBack: async () => true,
+};
+
 export interface ClientOptions extends Omit<ConnectionOptions, 'prepare'> {
-  /** Sets up each new session. Returns a check if the server's abort errors can be ambiguous. */
-  readonly prepare?: (query: QueryFunction) => Promise<ProvenRollbackPredicate | undefined>;
+  /** Sets up each new session. */
+  readonly prepare?: (query: QueryFunction) => Promise<Partial<SessionRules>>;
   /** The SQL that follows the table's name in the read of a register. */
   readonly readClause?: string | undefined;
 }
 
 /** Creates a client of one server. A register operation is a single autocommit statement. */
 export function connectTo(options: ClientOptions, model: string): Client {
-  let check: ProvenRollbackPredicate | undefined;
+  let rules = DEFAULT_SESSION_RULES;
   const connection = new Connection({
     ...options,
     async prepare(query) {
-      check = await options.prepare?.(query);
+      rules = { ...DEFAULT_SESSION_RULES, ...(await options.prepare?.(query)) };
     },
   });
-  const isRolledBack: ProvenRollbackPredicate = async (error, query) =>
-    (await check?.(error, query)) ?? true;
+  const isRolledBack: ProvenRollbackPredicate = (error, query) => rules.isRolledBack(error, query);
   return {
     async invoke(invocation, deadlineNs) {
       const operation = toSqlOperation(model, invocation, options.readClause);
       const attempt = new OperationOutcomeTracker(options.wire, operation, isRolledBack);
       try {
-        return await connection.runInSession(deadlineNs, (query) =>
-          invocation.f === 'txn'
-            ? attempt.runAsTransaction(query)
-            : attempt.runAsStatement(query, invocation.f !== 'read'),
-        );
+        return await connection.runInSession(deadlineNs, (query) => {
+          if (invocation.f === 'txn') return attempt.runAsTransaction(query, rules.begin);
+          const isMutation = invocation.f !== 'read';
+          // A read that names its own snapshot cannot be part of a transaction.
+          const isPlain = !isMutation && options.readClause !== undefined;
+          return attempt.runAsStatement(isPlain ? query : rules.autocommit(query, isMutation), isMutation);
+        });
       } catch (error) {
         // SAFETY: in MySQL the next BEGIN would commit a transaction that is still open.
         if (attempt.isOpen) connection.destroySocket();
@@ -80,10 +96,10 @@ class OperationOutcomeTracker {
     }
   }
 
-  async runAsTransaction(query: QueryFunction): Promise<Completion> {
+  async runAsTransaction(query: QueryFunction, begin: string): Promise<Completion> {
     this.isOpen = true;
     try {
-      await query('BEGIN');
+      await query(begin);
       const completion = await this.#operation(new Table(this.#wire, query));
       // Commit read-only transactions too: isolation levels guarantee nothing for aborted ones.
       this.#mayHaveCommitted = true;

@@ -12,7 +12,7 @@ import type {
 import { SECOND } from '../../lib/duration.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
-import { connectTo, type ProvenRollbackPredicate } from './client.ts';
+import { connectTo, type SessionRules } from './client.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
 import { makeSqlFootprint, type SqlFootprintTraits } from './footprint.ts';
 import { LoginThrottle } from './login-throttle.ts';
@@ -87,15 +87,15 @@ export interface SqlDatabaseDefinition extends SqlSettingsSpec {
   deriveSettings?(options: ServerOptions, nodes: number): ServerSettings;
   documentedGuarantee(config: SqlSettings, deployment: GuaranteeContext): DocumentedGuarantee;
   /**
-   * Sets up a client's session: its isolation level, at least.
+   * Prepares a client's session, so that its operations run at the configured isolation level.
    *
    * @param client - `endpoints` is the number of `--endpoints`, and 0 for servers that Gong starts
    */
   prepareSession(
     query: QueryFunction,
     config: SqlSettings,
-    client: { readonly readMode: string; readonly endpoints: number },
-  ): Promise<ProvenRollbackPredicate | undefined>;
+    client: { readonly readMode: string; readonly endpoints: number; readonly isLaunched: boolean },
+  ): Promise<Partial<SessionRules>>;
   readVersion(query: QueryFunction): Promise<string | undefined>;
   /**
    * Reads one server of `--endpoints` or `--compose`: see `Target.readServerSettings`.
@@ -188,7 +188,7 @@ export function makeSqlTarget(
           ...options,
           login: { ...options.login, allowsScripts: true },
         });
-        await connection.runInSession(timeoutNs, (query) => query(script));
+        await connection.runInSession(timeoutNs, (query) => wire.runScript(query, script));
       },
     },
     answersAlone: system.answersAlone?.(config, parser.serverOptions(settings)) ?? false,
@@ -260,7 +260,7 @@ export function makeSqlTarget(
       };
     },
     connect(url, { readMode, model }) {
-      const client = { readMode, endpoints: endpoints?.length ?? 0 };
+      const client = { readMode, endpoints: endpoints?.length ?? 0, isLaunched };
       const prepare = (query: QueryFunction) => system.prepareSession(query, config, client);
       const readClause = system.readClauses?.[readMode];
       const throttle = getOrCreate(throttles, url, () => new LoginThrottle());
@@ -332,10 +332,16 @@ async function probeAndCreateTable(
   query: QueryFunction,
   onCreated: () => void,
 ): Promise<NodeStatus> {
-  try {
-    await new Table(wire, query).read('gong-probe');
-  } catch (error) {
-    if (wire.classifyError(error)?.kind !== 'no-table') throw error;
+  const lacksTable = (statement: Promise<unknown>): Promise<boolean> =>
+    statement.then(
+      () => false,
+      (error: unknown) => wire.classifyError(error)?.kind === 'no-table' || Promise.reject(error),
+    );
+  // A proxy may send the read to a standby that lags, but it sends every write to the primary.
+  if (
+    (await lacksTable(new Table(wire, query).read('gong-probe'))) &&
+    (await lacksTable(query(`DELETE FROM ${KV_TABLE_NAME} WHERE 1 = 0`)))
+  ) {
     await query(wire.createTable);
     onCreated();
   }

@@ -57,6 +57,8 @@ export interface SqlDriverAndDialect {
   /** A statement that inserts a key and value, or appends to the value. */
   readonly append: string;
   loadDriver(): Promise<LoginFunction>;
+  /** Runs a user's script in a session with `allowsScripts`, up to its first error. */
+  runScript(query: QueryFunction, script: string): Promise<unknown>;
   /** Classifies a server error. Returns undefined for other errors, such as socket errors. */
   classifyError(error: unknown): { readonly code: string; readonly kind: ErrorKind } | undefined;
 }

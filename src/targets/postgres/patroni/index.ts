@@ -12,7 +12,7 @@ import {
   listDataFiles,
   readDurabilitySettings,
 } from '../index.ts';
-import { setIsolationLevel } from '../isolation.ts';
+import { preparePostgresSession } from '../session.ts';
 import { findUnloggedTable } from '../unlogged-tables.ts';
 import { listDisabledParameters } from '../options.ts';
 import { leaderLeaseSeconds, PATRONI_OPTION_RULES } from './config.ts';
@@ -84,10 +84,10 @@ export function makePatroniTarget(): Target {
         ...durabilityWeaknesses(deployment.servers),
       ],
     }),
-    async prepareSession(query, { isolation }) {
+    async prepareSession(query, { isolation }, { isLaunched }) {
       // One check is enough for a session: a primary must restart to become a standby.
       if (await isStandby(query)) throw new Error('not the primary');
-      return setIsolationLevel(query, isolation);
+      return preparePostgresSession(query, isolation, { isLaunched, isPrimary: true });
     },
     async readVersion(query) {
       const { value } = await query(`SELECT current_setting('${PATRONI_VERSION_SETTING}', true)`);
