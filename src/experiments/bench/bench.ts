@@ -41,6 +41,7 @@ import {
   sendResult,
   sendStart,
 } from '../control.ts';
+import { summarizeStaleness } from '../../analysis/staleness/report.ts';
 
 /** The variables of GitHub Actions, GitLab CI and Jenkins. */
 const CI_COMMIT_VARIABLES = ['GITHUB_SHA', 'CI_COMMIT_SHA', 'GIT_COMMIT'];
@@ -157,7 +158,7 @@ async function runRepetition(
   const recorded = await execute(context, measured);
   const analyzed = await analyzeRun(
     { ...recorded, errors: [...early, ...recorded.errors] },
-    context,
+    { ...context, flags: { ...runFlags, allowDocumented: true } },
   );
   const { results: facts, exit: known, errors, program } = analyzed;
   const { readyMs, ...collected } = measured;
@@ -170,13 +171,17 @@ async function runRepetition(
   const [{ verdict }, { interrupted }] = [facts, facts.outcome];
   const texts = config.thresholds.map(({ text }) => text);
   const why = explainRunExit(facts, known);
+  const isExcused = verdict?.valid === false && known !== EXIT.violation;
+  const excused = isExcused ? facts.outcome.anomalies : undefined;
+  // Not every workload has a measurable staleness.
+  const staleness = isExcused ? await analyzed.reads.staleness().catch(() => undefined) : undefined;
   const footprint = recordFootprint(run);
   return {
     footprints: [
       ...(previous?.footprints ?? []),
       (await hasOperations(paths)) ? footprint : undefined,
     ],
-    runs: [...runs, { subject: run.target.name, exit: known, why, directory: paths.root }],
+    runs: [...runs, { subject: run.target.name, exit: known, why, excused, directory: paths.root }],
     paths,
     flags,
     control,
@@ -216,6 +221,7 @@ async function runRepetition(
       verdict: verdict
         ? markVacuousVerdictUnknown({ valid: verdict.valid, completed: verdict.completed })
         : null,
+      staleReads: staleness ? summarizeStaleness(staleness) : previous?.json.staleReads,
       ...results,
     },
   };

@@ -22,6 +22,7 @@ import type { JudgeVerdict } from '../../results/verdict.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { OPERATION_COUNT_COLUMNS } from '../compare/runs-csv.ts';
 import type { OverallOutcome } from '../outcome/outcome.ts';
+import type { StalenessSummary } from '../../analysis/staleness/report.ts';
 
 export const BENCH_SCHEMA_VERSION = 1;
 
@@ -77,6 +78,8 @@ export interface BenchJson extends BenchResults, Partial<OverallOutcome> {
   readonly verdict: Pick<JudgeVerdict, 'valid' | 'completed'> | null;
   /** The commit of the tested project. This and the following fields are absent in older results. */
   readonly commit?: string | null;
+  /** The reads of the canary clients, in the last repetition with anomalies that the target documents. */
+  readonly staleReads?: StalenessSummary | undefined;
   /** The estimate for each load over all repetitions. */
   readonly summary?: readonly MeasurementSummary[];
   readonly thresholds?: readonly ThresholdResult[];

@@ -72,14 +72,16 @@ export async function mergeBenchShards(
   requireOneBenchmark(first, shards);
   if (flags.force !== true) requireOneCluster(first, shards);
   const finished = shards.filter(({ json }) => !json.interrupted);
-  const runs = shards.map(({ index, json: { exit, reasons }, directory }) => ({
+  const runs = shards.map(({ index, json: { exit, reasons, excused }, directory }) => ({
     subject: `shard ${index}`,
     exit: isRetryableExit(exit) ? EXIT.infrastructure : exit,
     why: reasons?.[0]?.text,
+    excused: excused?.flatMap(({ anomalies }) => anomalies),
     directory,
   }));
   const exits = runs.map(({ exit }) => exit);
-  const worst = shards[exits.indexOf(worstExit(exits))] ?? first;
+  const deciding = shards.filter((_, i) => exits[i] === worstExit(exits));
+  const worst = deciding.find(({ json }) => json.verdict?.valid === false) ?? deciding[0] ?? first;
   const record = await readRunRecord(worst.directory);
   const paths = await createRunDir({
     resultsDir: flags.resultsDir,

@@ -36,6 +36,7 @@ import {
 } from './charts.ts';
 import { type BenchJson, readBenchJson, unreadableBenchError } from './document.ts';
 import { buildMeasurementTables, buildSummaryTable, listBenchNotes, toNotesBlock } from './text.ts';
+import { describeDocumentedResults } from './documented.ts';
 
 /** More notes than this are folded. */
 const OPEN_NOTE_COUNT_MAX = 8;
@@ -107,7 +108,7 @@ function buildBenchPage(
 
 /** Returns the reason for the exit code; undefined if the benchmark passed. */
 function describeFailure({ exit, verdict, thresholds = [] }: BenchJson): string | undefined {
-  if (verdict?.valid === false)
+  if (verdict?.valid === false && exit === EXIT.violation)
     return 'No result: the store violated linearizability under this load';
   if (exit === EXIT.pass) return undefined;
   const broken = thresholds.find(({ kept }) => !kept);
@@ -117,10 +118,11 @@ function describeFailure({ exit, verdict, thresholds = [] }: BenchJson): string 
 }
 
 function renderVerdict(
-  { exit, verdict, thresholds = [], interrupted, unfinished = false }: BenchJson,
+  json: BenchJson,
   paths: RunPaths,
   uncheckedReads: readonly string[],
 ): Markup {
+  const { exit, thresholds = [], interrupted, unfinished = false } = json;
   const broken = thresholds.filter(({ kept }) => !kept).length;
   const count = plural(thresholds.length, 'threshold');
   const sentences = [
@@ -129,7 +131,8 @@ function renderVerdict(
       : exit !== EXIT.pass && `Exit ${exit} (${exitCodeName(exit)}).`,
     interrupted && 'The benchmark is incomplete.',
     thresholds.length > 0 && (broken === 0 ? `${count} passed.` : `${broken} of ${count} broken.`),
-    describeCanaries(verdict),
+    describeCanaries(json),
+    ...describeDocumentedResults(json),
     uncheckedReads.length > 0 &&
       `The canary clients did not test the read mode of ${uncheckedReads.join(' or ')}.`,
   ];
@@ -139,8 +142,10 @@ function renderVerdict(
   return escapedHtml`${sentences.filter((one) => one !== false).join(' ')} ${report}`;
 }
 
-function describeCanaries(verdict: BenchJson['verdict']): string {
+function describeCanaries({ verdict, exit }: BenchJson): string {
   if (verdict === null) return 'The history of the canary clients was not checked.';
+  if (verdict.valid === false && exit !== EXIT.violation)
+    return 'The history of the canary clients is not linearizable, as the target documents.';
   if (verdict.valid === false)
     return 'The history of the canary clients is not linearizable, so the figures below are meaningless.';
   if (verdict.completed === 0) return 'The canary clients completed no operation.';

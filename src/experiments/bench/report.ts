@@ -27,6 +27,8 @@ import {
   sendResult,
   wrapped,
 } from '../control.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { describeDocumentedResults } from './documented.ts';
 
 export interface BenchReport extends BenchEvidence {
   readonly paths: RunPaths;
@@ -113,10 +115,11 @@ function appendGateFailures({ paths, gateFailures, time }: BenchReport): void {
 
 function describeBench(json: BenchJson, facts: RunResults, report: BenchReport): string {
   const { plantedBug, target, program = null, commit, thresholds = [] } = json;
+  const isExcused = facts.verdict?.valid === false && json.exit !== EXIT.violation;
   const isSkipped = thresholds.length < report.thresholds.length;
   return [
     plantedBug === null ? '' : `${describePlantedBug(plantedBug)}\n`,
-    facts.verdict?.valid === false ? VIOLATION_HEADLINE : '',
+    facts.verdict?.valid === false && !isExcused ? VIOLATION_HEADLINE : '',
     describeBenchResults(json),
     `tested  ${formatProgram({ target, program })}\n`,
     commit ? `commit   ${escapeToOneLine(commit)}\n` : '',
@@ -124,8 +127,10 @@ function describeBench(json: BenchJson, facts: RunResults, report: BenchReport):
     ...thresholds.map(
       ({ text, shown, kept }) => `threshold  ${text}: ${shown}, ${kept ? 'passed' : 'BROKEN'}\n`,
     ),
-    describeVerdict(facts.verdict),
-    describeDiagnoses(facts),
+    isExcused
+      ? 'verdict  not linearizable, as the target documents\n'
+      : describeVerdict(facts.verdict) + describeDiagnoses(facts),
+    ...describeDocumentedResults(json).map((line) => `  ${escapeToOneLine(line)}\n`),
     ...[...(json.omissions ?? []), ...report.notes].map((note) => `  ${note}\n`),
     describeRunProblems(facts),
   ].join('');

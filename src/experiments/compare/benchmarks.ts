@@ -237,7 +237,10 @@ async function listRepetitions(
   const record = await readRunRecord(directory);
   // A broken threshold judges the figures of a benchmark, but does not make them invalid.
   const exit = json.exit === EXIT.thresholdBroken ? EXIT.pass : json.exit;
-  const { why = null } = await summarizeRun(record, { honorsPromise: false, exit });
+  const { why = null } = await summarizeRun(record, {
+    honorsPromise: exit !== EXIT.violation,
+    exit,
+  });
   const count = Math.max(1, ...groups.map(({ repetitions }) => repetitions.length));
   return Array.from({ length: count }, (_, i) => {
     const isLast = i === count - 1;
@@ -252,7 +255,7 @@ async function listRepetitions(
       directory,
       startedAt: record.manifest?.startedAt ?? null,
       exit: isLast ? exit : EXIT.pass,
-      kept: typeof valid === 'boolean' ? valid : null,
+      kept: typeof valid === 'boolean' ? valid || exit !== EXIT.violation : null,
       values: Object.fromEntries(values),
       why: isLast && exit !== EXIT.pass ? why : null,
       countsByLoad: new Map(groups.map(({ name, repetitions }) => [name, repetitions[i]])),
