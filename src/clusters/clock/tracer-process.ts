@@ -13,6 +13,7 @@ import { installImage, SCRATCH, SCRATCH_BYTES } from './image.ts';
 import type { TracerRequest, TracerResponse } from './protocol.ts';
 import { CALL_BOUNDARY, ptrace, readEventThread, takeStop, type ThreadStop } from './ptrace.ts';
 import { enterCall, type TracedCall } from './timed-calls.ts';
+import { InterruptedCall } from './interrupted-call.ts';
 
 const EVENTS = { fork: 1, vfork: 2, clone: 3, exec: 4, seccomp: 7, stop: 128 } as const;
 /** TRACESYSGOOD, the events above, and EXITKILL. */
@@ -27,6 +28,7 @@ interface Thread {
   readonly clock: ClockPage;
   readonly scratch: bigint;
   call?: TracedCall | undefined;
+  readonly interrupted: InterruptedCall;
   isPaused?: boolean;
 }
 
@@ -41,7 +43,8 @@ const clockOf = (node: NodeId): ClockPage => getOrCreate(clocks, node, () => new
 function addThread(id: number, clock: ClockPage): void {
   const offset = threads.size * SCRATCH_SLOT_BYTES;
   if (offset >= SCRATCH_BYTES) throw new Error('the nodes have too many threads');
-  threads.set(id, { clock, scratch: freeScratch.pop() ?? SCRATCH + BigInt(offset) });
+  const scratch = freeScratch.pop() ?? SCRATCH + BigInt(offset);
+  threads.set(id, { clock, scratch, interrupted: new InterruptedCall(id) });
   const early = earlyStops.get(id);
   if (earlyStops.delete(id) && early !== undefined) handleStop(early);
 }
@@ -78,8 +81,15 @@ function handleStop(stop: ThreadStop): void {
 function resume({ thread: id, signal, event }: ThreadStop, thread: Thread): void {
   thread.isPaused = event === EVENTS.stop && signal !== constants.signals.SIGTRAP;
   if (thread.isPaused) return ptrace('stayStopped', id);
-  if (event === 0 && signal !== CALL_BOUNDARY) return ptrace('continue', id, signal);
-  if (signal === CALL_BOUNDARY) thread.call?.finish();
+  const { interrupted } = thread;
+  if (event === 0 && signal !== CALL_BOUNDARY) {
+    interrupted.handleSignal(signal);
+    return ptrace(interrupted.isRestarted ? 'continueToCallBoundary' : 'continue', id, signal);
+  }
+  if (signal === CALL_BOUNDARY) {
+    thread.call?.finish();
+    interrupted.handleCallBoundary();
+  }
   thread.call = event === EVENTS.seccomp ? enterCall(id, thread.clock, thread.scratch) : undefined;
   if (event >= EVENTS.fork && event <= EVENTS.clone) addThread(readEventThread(id), thread.clock);
   if (event === EVENTS.exec) {
@@ -87,7 +97,8 @@ function resume({ thread: id, signal, event }: ThreadStop, thread: Thread): void
     if (former !== id) removeThread(former);
     installImage(id, thread.clock.id);
   }
-  ptrace(thread.call === undefined ? 'continue' : 'continueToCallBoundary', id);
+  const isInCall = thread.call !== undefined || interrupted.isRestarted;
+  ptrace(isInCall ? 'continueToCallBoundary' : 'continue', id);
 }
 
 function handlePendingStops(): void {
