@@ -55,8 +55,8 @@ export function withDataCorruption(cluster: Cluster, options: DamageDependencies
   });
 }
 
-/** Restores the original data of a damaged node, unless the node has written in its place. */
-type UndoDamage = (stored: NodeFiles) => Promise<void>;
+/** Restores the original data of a damaged node, or returns false if the node has written in its place. */
+type UndoDamage = (stored: NodeFiles) => Promise<boolean>;
 
 interface DamageWithActualKind {
   readonly done: DamageKind;
@@ -75,6 +75,8 @@ class DataDamageInjector implements DamageControl {
   readonly #damaged = new Map<NodeId, UndoDamage>();
   /** The nodes that were damaged by pattern, which a store may notice at any later time. */
   readonly #states = new Map<NodeId, DamageState>();
+  /** The nodes with damage that a heal has not undone. */
+  readonly #lingering = new Set<NodeId>();
   /** A pattern may also match files that are no data, such as a diagnostic log. */
   readonly #readWatches = new Map<NodeId, (() => Promise<boolean>) | undefined>();
   readonly #listeners: ((exit: UnexpectedExit) => void)[] = [];
@@ -88,7 +90,7 @@ class DataDamageInjector implements DamageControl {
     if (this.#listeners.length > 1) return;
     this.#options.cluster.onUnexpectedExit((exit) => {
       if (this.#damaged.has(exit.node)) return;
-      const isExplained = this.#states.has(exit.node);
+      const isExplained = this.stateOf(exit.node) !== 'intact';
       if (isExplained) this.#states.set(exit.node, 'failed');
       const reported = isExplained ? { ...exit, explainedBy: 'the damage in its files' } : exit;
       for (const one of this.#listeners) one(reported);
@@ -110,11 +112,18 @@ class DataDamageInjector implements DamageControl {
     );
     if (this.#selectPatterns(wanted, request) !== undefined) this.#requireMinority(nodes);
     await using healing = new AsyncDisposableStack();
-    healing.defer(() => this.#restoreNodeData(nodes));
+    const looks: DamageObservation[] = [];
+    healing.defer(async () => {
+      await this.#restoreNodeData(nodes);
+      for (const [i, one] of looks.entries()) {
+        if (one.mayLinger === true && this.stateOf(one.node) === 'intact')
+          looks[i] = { ...one, intactNs: this.#options.clock.now() };
+      }
+    });
     const observations = await awaitAllSettled(
       nodes.map((node) => this.#damageNodeData(node, wanted, request)),
     );
-    const looks = [...observations];
+    looks.push(...observations);
     healing.defer(async () => {
       for (const [i, one] of looks.entries()) {
         const isUnread = await this.#readWatches.get(one.node)?.();
@@ -173,7 +182,7 @@ class DataDamageInjector implements DamageControl {
     if (response === 'silent') await processes.kill(node);
     const { done = null, damage } = found ?? {};
     const file = damage === undefined ? null : locateDamage(damage);
-    const mayLinger = this.#states.has(node);
+    const mayLinger = this.stateOf(node) !== 'intact';
     return {
       type: 'damage',
       node,
@@ -227,16 +236,20 @@ class DataDamageInjector implements DamageControl {
       nodes.map(async (node) => {
         const undo = this.#damaged.get(node);
         const isDown = processes.pid(node) === undefined;
-        if (isDown && undo !== undefined) {
-          await using stored = await files.open(node);
-          await undo(stored);
+        const isByPattern = this.stateOf(node) !== 'intact';
+        if (undo !== undefined) {
+          await using stored = isDown ? await files.open(node) : undefined;
+          const isUndone = stored !== undefined && (await undo(stored));
+          if (isByPattern && !isUndone) this.#lingering.add(node);
         }
         // From now on, an exit of the node is reported.
         this.#damaged.delete(node);
         if (!isDown) return;
         await processes.start(node);
-        if (this.#states.has(node) && (await this.#waitForResponseOrExit(node)) !== 'served')
+        if (!isByPattern) return;
+        if ((await this.#waitForResponseOrExit(node)) !== 'served')
           this.#states.set(node, 'failed');
+        else if (!this.#lingering.has(node)) this.#states.set(node, 'intact');
       }),
     );
   }
@@ -254,7 +267,9 @@ async function applyDamage(stored: NodeFiles, damage: DataFileDamage): Promise<U
   if ('isMissing' in damage) {
     await stored.moveAside(path);
     return async (later) => {
-      if ((await find(later)) === undefined) await later.restore(path);
+      if ((await find(later)) !== undefined) return false;
+      await later.restore(path);
+      return true;
     };
   }
   if ('at' in damage) {
@@ -263,8 +278,10 @@ async function applyDamage(stored: NodeFiles, damage: DataFileDamage): Promise<U
     const flipped = defined(before[0], `${path} has no byte at offset ${at}`) ^ BIT_FLIP_MASK;
     await stored.write(path, at, Uint8Array.of(flipped));
     return async (later) => {
-      if ((await find(later)) !== undefined && (await later.read(path, at, 1))[0] === flipped)
-        await later.write(path, at, before);
+      if ((await find(later)) === undefined || (await later.read(path, at, 1))[0] !== flipped)
+        return false;
+      await later.write(path, at, before);
+      return true;
     };
   }
   const { keptBytes, lostBytes } = damage;
@@ -274,8 +291,9 @@ async function applyDamage(stored: NodeFiles, damage: DataFileDamage): Promise<U
   await stored.resize(path, keptBytes);
   return async (later) => {
     const file = await find(later);
-    if (file === undefined || (await measureData(file, later)) !== keptData) return;
+    if (file === undefined || (await measureData(file, later)) !== keptData) return false;
     await later.write(path, keptBytes, lost);
     await later.resize(path, Math.max(bytes, file.bytes));
+    return true;
   };
 }

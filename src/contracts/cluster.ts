@@ -293,6 +293,8 @@ export interface DamageObservation {
   readonly answer: 'refused' | 'served' | 'silent';
   /** True if the node need not notice the damage when it starts. */
   readonly mayLinger?: true;
+  /** When the node served again with such damage undone. Absent if it may still have the damage. */
+  readonly intactNs?: number;
   /** True if the node had not read the damaged file by the heal. */
   readonly isUnread?: true;
 }
@@ -375,7 +377,7 @@ export interface DamageRequest {
 
 /**
  * A `damaged` node may hold damage that it has not noticed, so it may exit or hang at any time. It has
- * `failed` once that has happened.
+ * `failed` once that has happened, and is `intact` again once it has started with all damage undone.
  */
 export type DamageState = 'intact' | 'damaged' | 'failed';
 

@@ -99,12 +99,11 @@ function faultExplainsLogLine(fault: FaultRecord, { node, atNs }: FatalLine): bo
   if (fault.outcome !== 'injected' || !fault.effects.includes('provokes-fatal-errors'))
     return false;
   const { victims, startedNs, injectionNs = 0, healedNs, disks = [] } = fault;
-  const mayLinger = disks.some(
-    (one) => one.type === 'damage' && one.node === node && one.mayLinger,
-  );
-  return (
-    victims.includes(node) &&
-    atNs >= startedNs - injectionNs &&
-    (mayLinger || atNs <= healedNs + POST_HEAL_GRACE_NS)
-  );
+  const damage = disks.filter((one) => one.type === 'damage').find((one) => one.node === node);
+  // The time of a line is that of the poll which has read it.
+  const endNs =
+    damage?.mayLinger === true
+      ? (damage.intactNs ?? Infinity) + 2 * POLL_INTERVAL_NS
+      : healedNs + POST_HEAL_GRACE_NS;
+  return victims.includes(node) && atNs >= startedNs - injectionNs && atNs <= endNs;
 }

@@ -1,4 +1,15 @@
-import { copyFile, mkdir, open, readdir, realpath, rm, stat, truncate } from 'node:fs/promises';
+import {
+  chown,
+  copyFile,
+  rename,
+  mkdir,
+  open,
+  readdir,
+  realpath,
+  rm,
+  stat,
+  truncate,
+} from 'node:fs/promises';
 import path from 'node:path';
 import type { FileControl } from '../../contracts/cluster.ts';
 import { updatesAccessTimes } from './data-locator.ts';
@@ -39,10 +50,14 @@ export function createLocalFileControl(dataDir: string): FileControl {
           return buffer.subarray(0, bytesRead);
         },
         async write(file, at, bytes) {
+          await unshareFile(path.join(root, file));
           await using handle = await open(path.join(root, file), 'r+');
           await handle.write(bytes, 0, bytes.length, at);
         },
-        resize: (file, bytes) => truncate(path.join(root, file), bytes),
+        async resize(file, bytes) {
+          await unshareFile(path.join(root, file));
+          await truncate(path.join(root, file), bytes);
+        },
         moveAside: (file) => move(file, root, stash),
         restore: (file) => move(file, stash, root),
         async removeAll() {
@@ -53,6 +68,17 @@ export function createLocalFileControl(dataDir: string): FileControl {
       };
     },
   };
+}
+
+/** SAFETY: another hard link may belong to the user or to another node, so only a copy may change. */
+async function unshareFile(file: string): Promise<void> {
+  const { nlink, uid, gid } = await stat(file);
+  if (nlink === 1) return;
+  const copy = path.join(path.dirname(file), `.gong-${crypto.randomUUID()}`);
+  await copyFile(file, copy);
+  // Only under root can the node run as another user than Gong.
+  if (process.getuid?.() === 0) await chown(copy, uid, gid);
+  await rename(copy, file);
 }
 
 /** The file has just been written, so the next read updates its access time also under `relatime`. */
