@@ -36,7 +36,7 @@ export const ANOMALY_KINDS = [
 
 export type AnomalyKind = (typeof ANOMALY_KINDS)[number];
 
-export const WEAKNESS_CONDITIONS = ['leader-change', 'restart'] as const;
+export const WEAKNESS_CONDITIONS = ['leader-change', 'restart', 'eviction'] as const;
 
 export type WeaknessCondition = (typeof WEAKNESS_CONDITIONS)[number];
 

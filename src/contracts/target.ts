@@ -132,6 +132,8 @@ export interface NodeStatus {
   readonly commitIndex?: number | undefined;
   readonly lastApplied?: number | undefined;
   readonly pid?: number | undefined;
+  /** The number of keys that the process has evicted. An increase is the condition `eviction` of a weakness. */
+  readonly evictedKeys?: number | undefined;
   /** The program version, shown in results. An upgrade counts only if it changes. */
   readonly version?: string | undefined;
 }

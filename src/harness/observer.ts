@@ -360,7 +360,7 @@ export class ClusterStatusPoller {
       record({ time, type: 'unreachable', node, ...error });
       return;
     }
-    const { role, term, leader, commitIndex, lastApplied, pid } = status;
+    const { role, term, leader, commitIndex, lastApplied, pid, evictedKeys = 0 } = status;
     const hasRoleAndTerm = role !== undefined && term !== undefined;
     if (hasRoleAndTerm && (before?.role !== role || before.term !== term)) {
       this.#recordRoleChange({ atNs: time, node, term, role });
@@ -381,6 +381,7 @@ export class ClusterStatusPoller {
       commitIndex: commitIndex ?? null,
       lastApplied: lastApplied ?? null,
       pid: pid ?? null,
+      ...(evictedKeys > 0 && { evictedKeys }),
     });
   }
 }

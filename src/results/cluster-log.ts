@@ -22,6 +22,8 @@ export interface ObservedStatus {
   readonly commitIndex: number | null;
   readonly lastApplied: number | null;
   readonly pid: number | null;
+  /** Absent unless the node has evicted keys. */
+  readonly evictedKeys?: number;
 }
 
 /** A failed sanity check (gate), which means that the run proves too little. Causes exit code 5. */

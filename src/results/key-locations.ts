@@ -4,8 +4,10 @@ import { makeDirectories } from './make-directories.ts';
 import type { Manifest } from './manifest.ts';
 import { makeFileWriteError } from './write-error.ts';
 
-/** The fields of a manifest that locate the keys of a run. Every release has written them. */
-export type KeyLocation = Pick<Manifest, 'target' | 'config'>;
+/** The fields of a manifest that locate the keys of a run. Older releases omit `footprint`. */
+export interface KeyLocation extends Pick<Manifest, 'target' | 'config'> {
+  readonly footprint?: { readonly isRemovable: boolean } | undefined;
+}
 
 /** A result lists in this file the keys of the runs whose directories it does not contain. */
 export const KEY_LOCATIONS_FILE = 'key-locations.jsonl';
@@ -19,7 +21,7 @@ export async function appendKeyLocation(
   const file = join(directory, KEY_LOCATIONS_FILE);
   try {
     await makeDirectories(directory);
-    await appendFile(file, `${JSON.stringify({ target, config })}\n`);
+    await appendFile(file, `${JSON.stringify({ target, config, footprint })}\n`);
   } catch (cause) {
     throw makeFileWriteError(file, cause);
   }
@@ -29,8 +31,9 @@ export async function appendKeyLocation(
 export async function readKeyLocations(file: string): Promise<readonly KeyLocation[]> {
   const lines = (await readFile(file, 'utf8')).split('\n').filter((line) => line !== '');
   return lines.map((line, i) => {
-    const { target, config }: Partial<KeyLocation> = JSON.parse(line) ?? {};
-    if (typeof target === 'string' && config instanceof Object) return { target, config };
+    const { target, config, footprint }: Partial<KeyLocation> = JSON.parse(line) ?? {};
+    if (typeof target === 'string' && config instanceof Object)
+      return { target, config, footprint };
     throw new Error(`line ${i + 1} needs the fields "target" and "config"`);
   });
 }

@@ -38,6 +38,7 @@ export class ConditionTimeline {
         ...unseen,
       ]),
       restart: underLoad([...outages, ...restarts]),
+      eviction: underLoad(listEvictions(events)),
     };
     this.#injectionsNs = events.flatMap((one) => (one.type === 'inject' ? one.time : []));
   }
@@ -130,6 +131,17 @@ function listUnconfirmedPrimaries(events: readonly ClusterEvent[]): readonly Int
     const beforeNs = lastProbeNs.get(one.node) ?? one.time;
     lastProbeNs.set(one.node, one.time);
     return one.role === 'candidate' && (one.term ?? 0) === 0 ? [[beforeNs, one.time] as const] : [];
+  });
+}
+
+/** Lists the times between two responses of a node in which it evicted keys. A restart resets the count. */
+function listEvictions(events: readonly ClusterEvent[]): readonly Interval[] {
+  const last = new Map<string, { readonly time: number; readonly evictedKeys?: number }>();
+  return events.flatMap((one) => {
+    if (one.type !== 'status') return [];
+    const before = last.get(one.node) ?? one;
+    last.set(one.node, one);
+    return before.evictedKeys === one.evictedKeys ? [] : [[before.time, one.time] as const];
   });
 }
 

@@ -1,3 +1,4 @@
+import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type {
   Cluster,
@@ -214,6 +215,8 @@ export class LocalCluster implements Cluster {
     const { restart, ...first } = defined(this.#options.specs.get(node), `${node} has no command`);
     const spec = this.#started.has(node) ? (restart ?? first) : first;
     this.#started.add(node);
+    // A directory below the data directory is missing at the first start, and after a wipe.
+    if (spec.cwd !== undefined && !existsSync(spec.cwd)) mkdirSync(spec.cwd, { recursive: true });
     const logFile = join(this.#options.logDir, `${node}.log`);
     try {
       await this.#supervisor.request({ type: 'start', node, spec, logFile });

@@ -106,7 +106,8 @@ function loadFootprint(run: StoredRun, urls: readonly string[]): Footprint {
   });
   const resolved = target?.resolveSettings(Object.fromEntries(settings)) ?? {};
   const { footprint } = target?.withSettings?.(resolved, urls) ?? target ?? {};
-  if (footprint?.removeKeys !== undefined) return footprint;
+  // A target file may have the name of a built-in target, but its own layout of the keys.
+  if (footprint?.removeKeys !== undefined && run.footprint?.isRemovable !== false) return footprint;
   throw refuse(
     `Gong does not know how ${run.target} stores them`,
     `remove the keys that start with ${keyPrefix} with the store's own tools`,

@@ -11,6 +11,8 @@ import {
 } from '../../results/key-locations.ts';
 import { readManifest } from '../../results/manifest.ts';
 import { runPaths } from '../../results/paths.ts';
+import { isModulePath } from '../../lib/module-path.ts';
+import { parseStoredArgs } from '../../lib/options/command-line.ts';
 
 /** A run that wrote to a running cluster. */
 export interface StoredRun extends KeyLocation {
@@ -62,7 +64,9 @@ async function readRuns(file: string): Promise<readonly StoredRun[]> {
     return locations.flatMap((one) => toStoredRun(one, file) ?? []);
   }
   if (path.basename(file) !== path.basename(runPaths(directory).manifest)) return [];
-  const run = toStoredRun(await readManifest(file), file);
+  const manifest = await readManifest(file);
+  const { target = '' } = manifest.options ?? parseStoredArgs(manifest.argv.slice(1)).options;
+  const run = toStoredRun({ footprint: { isRemovable: !isModulePath(target) }, ...manifest }, file);
   if (run === undefined) return [];
   // The clients have stopped when the verdict is written.
   if (existsSync(runPaths(directory).verdict)) return [run];
@@ -71,10 +75,21 @@ async function readRuns(file: string): Promise<readonly StoredRun[]> {
 }
 
 /** Returns undefined for a run on a cluster that Gong started. */
-function toStoredRun({ target, config }: KeyLocation, source: string): StoredRun | undefined {
+function toStoredRun(
+  { target, config, footprint }: KeyLocation,
+  source: string,
+): StoredRun | undefined {
   const { keyPrefix, endpoints } = config;
   if (typeof keyPrefix !== 'string' || !Array.isArray(endpoints)) return undefined;
-  return { target, config, keyPrefix, endpoints: endpoints.map(String), source, isLive: false };
+  return {
+    target,
+    config,
+    footprint,
+    keyPrefix,
+    endpoints: endpoints.map(String),
+    source,
+    isLive: false,
+  };
 }
 
 function unreadableError(file: string, cause: unknown): Error {

@@ -313,8 +313,9 @@ export function describeDocumentedAnomalies(
   const isMeasured = selectModel(workload, promise) !== workload.model;
   const descriptions = weaknesses.map((weakness) => {
     const { allows, note, faults } = weakness;
+    const article = weakness.needs === 'eviction' ? 'an' : 'a';
     const condition =
-      weakness.needs === undefined ? '' : ` across a ${weakness.needs.replace('-', ' ')}`;
+      weakness.needs === undefined ? '' : ` across ${article} ${weakness.needs.replace('-', ' ')}`;
     const exception =
       weakness.needsOldLeader === true
         ? ' across a leader change, except after the leader was killed'

@@ -90,20 +90,24 @@ export class GuardedLauncher {
     );
     if (!isRecord(spec)) throw targetFileError(code, 'launch must return an object with a command');
     const { restart } = spec;
-    if (restart === undefined) return this.#parseCommand(spec);
+    const first = this.#parseCommand(spec, request.dataDir);
+    if (restart === undefined) return first;
     if (!isRecord(restart))
       throw targetFileError(code, 'launch must return restart as an object, such as { args }');
-    return { ...this.#parseCommand(spec), restart: this.#parseCommand({ ...spec, ...restart }) };
+    return { ...first, restart: this.#parseCommand({ ...spec, ...restart }, request.dataDir) };
   }
 
-  #parseCommand({ command, args = [], env = {}, cwd }: Record<string, unknown>): LaunchSpec {
+  #parseCommand(
+    { command, args = [], env = {}, cwd }: Record<string, unknown>,
+    dataDir?: string,
+  ): LaunchSpec {
     const invalid = (text: string): Error => targetFileError(this.#code, `launch ${text}`);
     if (typeof command !== 'string' || command === '') throw invalid('returned no command');
     if (!isArgumentList(args)) throw invalid('must return args as an array of strings');
     if (!isStringRecord(env)) throw invalid('must return env as an object of strings');
     if (cwd !== undefined && typeof cwd !== 'string') throw invalid('must return cwd as a string');
     const given = { command, args, env, ...(cwd === undefined ? {} : { cwd }) };
-    const { spec, missing } = resolveLaunchPaths(given, this.#searchDirs);
+    const { spec, missing } = resolveLaunchPaths(given, this.#searchDirs, dataDir);
     for (const note of missing) this.#missingPaths.add(note);
     return spec;
   }

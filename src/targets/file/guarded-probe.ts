@@ -115,6 +115,7 @@ function parseNodeStatus(status: Record<string, unknown>): NodeStatus {
     commitIndex: number('commitIndex'),
     lastApplied: number('lastApplied'),
     pid: number('pid'),
+    evictedKeys: number('evictedKeys'),
     version: text('version'),
   };
 }

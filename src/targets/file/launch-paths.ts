@@ -1,7 +1,10 @@
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import { UserError } from '../../lib/user-error.ts';
+
+const PROGRAM_FILE_PATTERN =
+  /\.(?:[cm]?[jt]s|py|rb|sh|jar|java|dll|php|pl|lua|exs|go|conf|cfg|ini|toml|ya?ml|properties)$/;
 
 /** The directories in which a target file's relative paths are resolved, in this order. */
 export interface SearchDirectories {
@@ -21,19 +24,31 @@ export interface LaunchPathResolution {
  * Resolves relative paths that do not exist in the node's working directory against the target
  * file's directory.
  *
+ * @param dataDir - the node's data directory, which does not exist yet
  * @throws UserError (`usage`, GONG-E035) when the command or `cwd` is not found
  */
 export function resolveLaunchPaths(
   spec: LaunchSpec,
   searchDirs: SearchDirectories,
+  dataDir?: string,
 ): LaunchPathResolution {
   const { workingDir, folder } = searchDirs;
+  const given = path.resolve(workingDir, spec.cwd ?? '');
+  const isInData =
+    dataDir !== undefined && (given + path.sep).startsWith(path.resolve(dataDir) + path.sep);
   const cwd =
-    spec.cwd === undefined ? workingDir : requireExistingPath('cwd', spec.cwd, searchDirs);
+    spec.cwd === undefined || isInData ? given : requireExistingPath('cwd', spec.cwd, searchDirs);
   const missing: string[] = [];
   const args = spec.args.map((text) => {
     if (!isRelativePath(text) || existsSync(path.resolve(cwd, text))) return text;
     const found = findExistingPath(searchDirs, text);
+    // SAFETY: such a node means its own `./data` or `store.db`, and must not write to those of the user.
+    if (isInData && found !== undefined && !isProgramOrConfiguration(found)) {
+      missing.push(
+        `${text} is relative to the node's data directory; to use ${found}, pass that path`,
+      );
+      return text;
+    }
     if (found === undefined && /^\.\.?[/\\]/.test(text)) {
       missing.push(`${text} exists neither in ${cwd} nor in ${folder}`);
     }
@@ -62,6 +77,10 @@ export function requireExistingPath(
         searchDirs.folder,
     fix: `correct ${what} in the target file`,
   });
+}
+
+function isProgramOrConfiguration(file: string): boolean {
+  return PROGRAM_FILE_PATTERN.test(file) && statSync(file).isFile();
 }
 
 /** Excludes options, and arguments that contain neither a dot nor a slash. */

@@ -62,7 +62,7 @@ export interface ServerProgram {
 }
 
 /** Matches library packages, except large ones that none of these servers loads. */
-const LIBRARY_PACKAGE_PATTERN = /^(?!lib(llvm|z3|perl|db5|pam)|.*-perl$)z?lib/;
+const LIBRARY_PACKAGE_PATTERN = /^(?!lib(llvm|z3|perl|db5|pam)|.*-perl$)(?:z?lib|lua-)/;
 
 const POSTGRES_SERIES: Readonly<Record<string, string>> = {
   bullseye: '13',

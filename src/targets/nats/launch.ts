@@ -11,7 +11,16 @@ import { DEFAULT_SYNC_INTERVAL, natsSettings } from './settings.ts';
 const UNREACHABLE_ADVERTISE_HOST = '127.0.0.2';
 
 /** Numbers, Booleans and sizes. Without quotes, the server would read the duration `2m` as two million. */
-const UNQUOTED_VALUE_PATTERN = /^(?:-?\d+(?:\.\d+)?|true|false|\d+(?:[KMGT]|[KMGTkmgt]i?[Bb]))$/;
+const UNQUOTED_VALUE_PATTERN =
+  /^(?!\d+m$)(?:-?\d+(?:\.\d+)?|true|false|\d+[KMGTPEkmgtpe][Ii]?[Bb]?)$/;
+const DURATION_OPTION_PATTERN =
+  /(?:interval|timeout|deadline|duration|period|window|ttl|_age|wait|delay|thresholds?|reconnect)$/i;
+
+/** In any option but a duration, `2m` is the same as `2M`. */
+function normalizeOption({ name, value }: { name: string; value: string }) {
+  const isMillions = /^\d+m$/.test(value) && !DURATION_OPTION_PATTERN.test(name);
+  return { name: name.toLowerCase(), value: isMillions ? value.toUpperCase() : value };
+}
 
 /** Returns the command of one server with JetStream enabled. */
 export function natsLaunchSpec(request: LaunchRequest, program: FoundProgram): LaunchSpec {
@@ -41,7 +50,7 @@ function writeConfigFile({ dataDir, settings }: LaunchRequest, program: FoundPro
   // The file lies beside the data directory, which disk faults may damage.
   const file = `${path.resolve(dataDir)}.conf`;
   mkdirSync(path.dirname(file), { recursive: true });
-  const tree = toOptionTree(options.map((one) => ({ ...one, name: one.name.toLowerCase() })));
+  const tree = toOptionTree(options.map(normalizeOption));
   writeFileSync(file, formatBlocks(tree, UNQUOTED_VALUE_PATTERN));
   return [`--config=${file}`];
 }

@@ -10,10 +10,7 @@ import {
   makeSqlTarget,
 } from '../sql/target.ts';
 import { type QueryFunction, type SqlIsolationLevel } from '../sql/wire.ts';
-import {
-  requireIsolationLevel,
-  YUGABYTE_ISOLATION_QUERIES,
-} from './isolation.ts';
+import { requireIsolationLevel, YUGABYTE_ISOLATION_QUERIES } from './isolation.ts';
 import { containerLaunchSpec, localLaunchSpec } from './launch.ts';
 import { findUnloggedTable } from './unlogged-tables.ts';
 import { isYugabyteOutcomeUnknown, PG_DRIVER_AND_DIALECT } from './wire.ts';
@@ -29,7 +26,8 @@ export const PG_COMPATIBLE_SYSTEM_BASE: Pick<
   wire: PG_DRIVER_AND_DIALECT,
   levels: ['read-committed', 'repeatable-read', 'serializable'],
   documentedGuarantee: ({ isolation }) => ({ isolation: toIsolationLevel(isolation) }),
-  prepareSession: (query, { isolation }, client) => prepareCompatibleSession(query, isolation, client),
+  prepareSession: (query, { isolation }, client) =>
+    prepareCompatibleSession(query, isolation, client),
   // The packager's name follows the version: `15.18 (Debian 15.18-0+deb12u1)`.
   readVersion: async (query) => (await query('SHOW server_version')).value?.split(' ')[0],
 };

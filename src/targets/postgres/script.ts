@@ -34,7 +34,8 @@ export async function runPostgresScript(query: QueryFunction, script: string): P
     try {
       return void (await query(script));
     } catch (error) {
-      if (!NEEDS_OWN_TRANSACTION_SQLSTATES.includes(Reflect.get(Object(error), 'code'))) throw error;
+      if (!NEEDS_OWN_TRANSACTION_SQLSTATES.includes(Reflect.get(Object(error), 'code')))
+        throw error;
     }
   }
   for (const { sql, offset } of statements) {

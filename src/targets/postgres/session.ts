@@ -59,7 +59,10 @@ export async function prepareCompatibleSession(
   };
 }
 
-async function setSessionLevel(query: QueryFunction, level: SqlIsolationLevel): Promise<Partial<SessionRules>> {
+async function setSessionLevel(
+  query: QueryFunction,
+  level: SqlIsolationLevel,
+): Promise<Partial<SessionRules>> {
   await query(`SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL ${levelToSql(level)}`);
   return {};
 }

@@ -55,7 +55,13 @@ export class RedisStatusProber {
     if (status === undefined || 'failure' in status) return status;
     // A new pid reveals a restart that falls between two probes.
     const pid = Number(info.get('process_id')) || undefined;
-    return { ...status, pid, version: info.get('valkey_version') ?? info.get('redis_version') };
+    const evictedKeys = Number(info.get('evicted_keys')) || undefined;
+    return {
+      ...status,
+      pid,
+      evictedKeys,
+      version: info.get('valkey_version') ?? info.get('redis_version'),
+    };
   }
 
   #serverStatus(url: string, info: ReplyFields): NodeStatus | undefined {

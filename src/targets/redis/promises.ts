@@ -60,7 +60,9 @@ export function restartWeaknesses(
     const faults = [fsync === 'never' ? 'may-restart-node' : 'may-crash-node'];
     return [
       ...(fsync === 'always' ? [] : [{ allows, note: consequence, faults }]),
-      ...(evictsKeys(flavor, settings) ? [{ allows, note: 'a full server evicts keys' }] : []),
+      ...(evictsKeys(flavor, settings)
+        ? [{ allows, note: 'a full server evicts keys', needs: 'eviction' as const }]
+        : []),
     ];
   }
   if (serverSettings[`${flavor}.fsync`] === 'always') return [];

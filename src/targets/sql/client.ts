@@ -52,7 +52,10 @@ export function connectTo(options: ClientOptions, model: string): Client {
           const isMutation = invocation.f !== 'read';
           // A read that names its own snapshot cannot be part of a transaction.
           const isPlain = !isMutation && options.readClause !== undefined;
-          return attempt.runAsStatement(isPlain ? query : rules.autocommit(query, isMutation), isMutation);
+          return attempt.runAsStatement(
+            isPlain ? query : rules.autocommit(query, isMutation),
+            isMutation,
+          );
         });
       } catch (error) {
         // SAFETY: in MySQL the next BEGIN would commit a transaction that is still open.

@@ -44,7 +44,7 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
       const status = await prober.probe(url, timeoutNs);
       if (status === undefined || 'failure' in status) return status;
       return status.role === 'leader'
-        ? {}
+        ? { evictedKeys: status.evictedKeys }
         : { failure: 'the server is a replica, but Redlock needs independent servers' };
     },
     async serverVersion(url, timeoutNs) {
