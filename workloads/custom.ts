@@ -35,6 +35,7 @@ export interface CustomWorkloadSpec {
 interface InvariantSpec {
   /** See `WorkloadDefinition.finalRead`. */
   readonly withinNs: number | undefined;
+  readonly waitNs?: number | undefined;
   /** Returns false while an invariant does not hold. */
   readonly isSettled: (context: InvariantContext) => boolean;
 }
@@ -88,7 +89,9 @@ export function buildCustomWorkload(
     finds: 'results that the model or an invariant does not allow',
     model: model?.name ?? name,
     ...(invariants && { check: name, lacksModel: model === undefined }),
-    ...(invariants?.withinNs !== undefined && { finalReadPatienceNs: invariants.withinNs }),
+    ...(invariants?.withinNs !== undefined && {
+      lateWork: { withinNs: invariants.withinNs, waitNs: invariants.waitNs ?? invariants.withinNs },
+    }),
     ...(finalRead !== undefined && !weights.has(finalRead) && { finalFunction: finalRead }),
     functions,
     mutations: functions.filter((f) => mutations.has(f)),

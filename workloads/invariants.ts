@@ -17,13 +17,26 @@ export function evaluateInvariant(
   context: InvariantContext,
 ): InvariantViolation | undefined {
   let result: unknown;
+  // A failed `console.assert` only calls `console.warn`, also if a file has imported the function.
+  const { warn } = console;
+  let logged: InvariantViolation | undefined;
+  console.warn = (...parts: unknown[]) => {
+    if (typeof parts[0] !== 'string' || !parts[0].startsWith('Assertion failed'))
+      return warn(...parts);
+    const words = parts.map((one) => (typeof one === 'object' ? JSON.stringify(one) : one));
+    logged ??= { message: words.join(' '), error: new Error('console.assert') };
+  };
   try {
     result = invariant(structuredClone(context));
   } catch (error) {
+    if (logged !== undefined) return logged;
     if (!isFailedAssertion(error)) throw error;
     return { message: describeAssertion(error), error };
+  } finally {
+    console.warn = warn;
   }
-  if (result === false) return { message: 'the invariant returned false' };
+  if (logged !== undefined) return logged;
+  if ([result].flat(Infinity).includes(false)) return { message: 'the invariant returned false' };
   if (isPassing(result)) return undefined;
   const { then, next } = Object(result) as Partial<Record<'then' | 'next', unknown>>;
   if (typeof (then ?? next) !== 'function')

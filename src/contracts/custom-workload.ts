@@ -59,11 +59,12 @@ export interface WorkloadDefinition<
   readonly weights?: { readonly [Name in NoInfer<F>]?: number };
   /**
    * The function that reveals the state of a key without changing it. If `operations` lacks it, it runs
-   * only at the end. With `within`, such as `30s`, Gong repeats it for that long until the invariants hold.
+   * only at the end. With `within`, such as `30s`, the invariants must hold after that time. With a shorter
+   * `wait`, the reads start earlier, and end as soon as the invariants hold.
    */
   readonly finalRead?:
     | NoInfer<ModelFunction>
-    | { readonly f: NoInfer<ModelFunction>; readonly within: string };
+    | { readonly f: NoInfer<ModelFunction>; readonly within: string; readonly wait?: string };
   /** The properties of each key, by the names under which Gong reports them. */
   readonly invariants?: Readonly<Record<string, Invariant>>;
 }

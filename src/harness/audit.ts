@@ -16,6 +16,7 @@ import type { ClientDependencies } from './interpreter/ports.ts';
 import type { LostWriteProber } from './loss-check.ts';
 import type { MarkerKeys } from './marker-keys.ts';
 import type { ClusterStatusPoller } from './observer.ts';
+import type { LateWorkRounds } from './late-work.ts';
 
 /** A round may take this long, or as long as the final reads took. */
 const ROUND_NS_MIN = 3 * SECOND;
@@ -51,6 +52,8 @@ export interface AuditedWorkload extends ClientDependencies, Pick<AuditPlan, 'ha
   /** Whether only the leader accepts the reads. */
   readonly needsLeader: boolean;
   readonly convergeNs: number;
+  /** Undefined unless the workload allows late work. */
+  readonly lateWork: LateWorkRounds | undefined;
   /** Whether the checker has already found a violation. */
   readonly hasViolation: () => boolean;
 }
@@ -128,6 +131,7 @@ export class Audit {
         omitted.push({ step: 'change-leader', why }, { step: 'restart', why });
       return;
     }
+    for (const { lateWork } of this.#readers) lateWork?.endRound();
     const hasChangedLeader = await this.#changeLeaders();
     if (plan.restart === undefined || signal.aborted) return;
     for (const one of this.#readers) {
@@ -378,6 +382,9 @@ export class Audit {
       convergeNs,
       nodes: canRead ? this.#selectReaders(isolated, prefersLeader) : [],
     });
+    // A restart may cause late work of its own, so its first round waits like the final reads.
+    const followsRestart = this.#isAfterRestart && reader.rounds.at(-1)?.isAfterRestart !== true;
+    await reader.lateWork?.beginRound(followsRestart, signal);
     let reads = await losses.readAgain(finalReads.invocations, limitNs, getOptions());
     // A read may fail once because of an election, but not for as long as a failover takes.
     const endNs =
@@ -386,6 +393,8 @@ export class Audit {
       await clock.sleep(reader.pauseAfterFailNs, signal);
       reads += await losses.retryFailedReads(limitNs, getOptions());
     }
+    await reader.lateWork?.readUntilSettled({ ...getOptions(), firstProcess: losses.nextProcess });
+    reader.lateWork?.endRound();
     const failed = losses.failedReads;
     if (failed[0] !== undefined && mustServe && !signal.aborted) {
       const under = leader === null ? '' : ` under ${leader}`;

@@ -103,6 +103,10 @@ async function readWorkloadKeys(
   const { options, limits, ports, generator, invocations } = stage;
   const { clock, target, workload } = options;
   const readByNs = clock.now() + limits.finalReadsNs;
+  const { waitNs = 0, withinNs = limits.convergenceWaitNs } = workload.lateWork ?? {};
+  const lateNs = clock.now() + withinNs;
+  // Late work can also break an invariant that has held, as a second delivery does.
+  if (waitNs > 0) await clock.sleep(waitNs, stage.signal);
   const ended = new AbortController();
   const reading = readFromEveryNode({
     ...ports,
@@ -111,7 +115,7 @@ async function readWorkloadKeys(
     ...ofEpochs,
     firstProcess,
     createSequence: generator.createFinalReads?.bind(generator),
-    patienceNs: workload.finalReadPatienceNs ?? limits.convergenceWaitNs,
+    patienceNs: lateNs - clock.now(),
     mayRefuse: !needsOf(workload).allowsLag && target.mayRefuseClients,
     signal: AbortSignal.any([ended.signal, stage.signal]),
   }).finally(() => ended.abort());

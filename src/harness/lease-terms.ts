@@ -1,4 +1,4 @@
-import type { FaultRecord } from '../contracts/fault-record.ts';
+import type { FaultRecord, InjectedFault } from '../contracts/fault-record.ts';
 import type { LeasePromise } from '../contracts/target.ts';
 import { SECOND } from '../lib/duration.ts';
 import type { ClusterEvent } from '../results/cluster-log.ts';
@@ -23,15 +23,19 @@ export class LeaseDisturbances {
     { toleranceNs, followWallClock }: LeasePromise,
     faults: readonly FaultRecord[],
   ): LeaseTerms {
-    const ofFaults = faults.flatMap((fault) => {
-      if (fault.outcome !== 'injected') return [];
-      const isHarmless =
-        followWallClock !== true && fault.effects.every((one) => one === 'steps-clocks');
-      return isHarmless && fault.effects.length > 0
-        ? []
-        : [[fault.startedNs - MARGIN_NS / 10, fault.healedNs + MARGIN_NS] as const];
-    });
+    const injected = faults.filter((one) => one.outcome === 'injected');
+    const isHarmless = ({ effects }: InjectedFault): boolean =>
+      followWallClock !== true &&
+      effects.length > 0 &&
+      effects.every((one) => one === 'steps-clocks');
+    const toPeriod = ({ startedNs, injectionNs = 0, healedNs }: InjectedFault) =>
+      [startedNs - Math.max(injectionNs, MARGIN_NS / 10), healedNs + MARGIN_NS] as const;
     const ofElections = this.#electionsNs.map((ns) => [ns - MARGIN_NS, ns] as const);
-    return { toleranceNs, disturbancesNs: [...ofFaults, ...ofElections] };
+    const steps = injected.filter(({ effects }) => effects.includes('steps-clocks'));
+    return {
+      toleranceNs,
+      disturbancesNs: [...injected.filter((one) => !isHarmless(one)).map(toPeriod), ...ofElections],
+      clockStepsNs: followWallClock === true ? steps.map(toPeriod) : [],
+    };
   }
 }

@@ -35,6 +35,7 @@ import {
   WorkloadClients,
   type WorkloadClientsOptions,
 } from './workload-clients.ts';
+import { LateWorkRounds } from './late-work.ts';
 
 export interface WorkloadSessionContext {
   readonly options: RunOptions;
@@ -175,7 +176,8 @@ export class WorkloadSession {
   }
 
   describeForAudit(cluster: Cluster): AuditedWorkload {
-    const { audit, judge } = this.#options;
+    const { audit, judge, clock, workload } = this.#options;
+    const context = { clock, recorder: this.recorder, generator: this.#keys.generator };
     return {
       ...this.#createPorts(cluster),
       losses: this.#losses,
@@ -184,6 +186,7 @@ export class WorkloadSession {
       needsLeader: this.#doAllReadsNeedLeader,
       convergeNs: this.#limits.convergeNs,
       hasWeakReads: audit?.hasWeakReads === true,
+      lateWork: workload.lateWork && new LateWorkRounds({ ...context, ...workload.lateWork }),
       hasViolation: () => judge.violation !== undefined,
     };
   }

@@ -25,7 +25,7 @@ export function warnOfEntriesWithoutKinds(
   entries: readonly KnownViolationEntry[],
   file: string,
 ): readonly string[] {
-  const { length } = entries.filter(({ kinds }) => kinds === undefined);
+  const { length } = entries.filter(({ kinds, invariant }) => (kinds ?? invariant) === undefined);
   if (length === 0) return [];
   const subject = length === 1 ? `1 entry of ${file} has` : `${length} entries of ${file} have`;
   return [
@@ -53,6 +53,7 @@ export function describeKnownFailure({
     rest.kinds?.join(', '),
     rest.faults && `with the fault ${rest.faults.join(' or ')}`,
     rest.key === undefined ? undefined : `key ${rest.key}`,
+    rest.invariant === undefined ? undefined : `invariant "${rest.invariant}"`,
     rest.f === undefined ? undefined : `f ${rest.f}`,
   ].filter((part) => part !== undefined);
   const scope = only.length === 0 ? '' : ` (${only.join(', ')})`;

@@ -6,7 +6,8 @@ export type EventualModel = 'eventual-set' | 'eventual-counter' | 'kafka';
 
 /**
  * The nemesis event that ends the wait of a run. Its value lists the nodes that must respond, or
- * has the number of `clients` in a run with invariants.
+ * has the number of `clients` in a run with invariants. If those may hold late, the values `start` and `end`
+ * enclose each further round of reads.
  */
 export const FINAL_READS_EVENT_NAME = 'final-reads';
 
@@ -29,7 +30,14 @@ export interface EventualAnomaly {
   readonly lastBeforeLoss?: DiagnosedOperation;
   /** All operations of the key, or those around the anomaly. */
   readonly history?: readonly DiagnosedOperation[];
+  /** The part of `count` that needs excuses of its own, because it has another key or time. */
+  readonly others?: readonly AnomalyOccurrence[];
 }
+
+export type AnomalyOccurrence = Pick<
+  EventualAnomaly,
+  'count' | 'key' | 'sentence' | 'operations' | 'line' | 'periodNs'
+>;
 
 /**
  * The time from the acknowledgement or first read of an update to the start of the last read that

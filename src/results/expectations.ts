@@ -12,6 +12,8 @@ export interface KnownViolationEntry {
   readonly faults?: readonly string[];
   /** Restricts the entry to this key. */
   readonly key?: string;
+  /** Restricts the entry to the invariant of this name. */
+  readonly invariant?: string;
   /** Restricts the entry to violations whose non-linearizable operation has this function. */
   readonly f?: string;
   readonly reason: string;

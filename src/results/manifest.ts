@@ -57,6 +57,8 @@ export interface Manifest {
   readonly allow?: readonly string[];
   /** The anomalies that the target documents. Absent in older runs. */
   readonly documented?: DocumentedAnomalies;
+  /** The terms of each workload, by its name. Absent in older runs. */
+  readonly terms?: Readonly<Record<string, CheckTerms>>;
   /** The data that the run writes to a running cluster. Absent in older runs. */
   readonly footprint?: FootprintRecord;
   /** Every option with its final value, defaults included. */
@@ -68,6 +70,13 @@ export interface Manifest {
     readonly tag: string;
     readonly id: string;
   }[];
+}
+
+/** The digests of the rules by which a workload is judged. A replay confirms a fix only under the same ones. */
+export interface CheckTerms {
+  readonly promise: string;
+  /** Covers the local modules that the file imports. Absent for a built-in workload. */
+  readonly workloadFile?: string | undefined;
 }
 
 /** The data that a run writes to a running cluster. */

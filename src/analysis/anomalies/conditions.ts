@@ -7,6 +7,7 @@ import type { ClusterTimeline, Leadership } from './diagnosis/cluster-timeline.t
 import { STEP_DOWN_GRACE_NS } from './leader-kills.ts';
 
 type Interval = readonly [fromNs: number, toNs: number];
+type Timed = Pick<Operation, 'invokeTime' | 'returnTime'>;
 
 /** The relation of a violation to the events that an excuse may require. */
 export interface ViolationTiming {
@@ -54,7 +55,7 @@ export class ConditionTimeline {
   }
 
   /** Returns the timing of a violation that the operations prove without any later operation. */
-  findTiming(operations: readonly Operation[]): ViolationTiming {
+  findTiming(operations: readonly Timed[]): ViolationTiming {
     if (operations.length === 0) return {};
     const endNs = operations.reduce((max, { returnTime }) => Math.max(max, returnTime), -Infinity);
     return {
@@ -64,7 +65,7 @@ export class ConditionTimeline {
   }
 
   /** Returns the conditions that did not occur from the first of the operations to the last, or without operations in the whole run. */
-  listUnmet(operations: readonly Operation[]): readonly WeaknessCondition[] {
+  listUnmet(operations: readonly Timed[]): readonly WeaknessCondition[] {
     let [fromNs, toNs] = operations.length === 0 ? [-Infinity, Infinity] : [Infinity, -Infinity];
     for (const { invokeTime, returnTime } of operations) {
       fromNs = Math.min(fromNs, invokeTime);

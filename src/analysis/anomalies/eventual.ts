@@ -8,7 +8,11 @@ export function listEventualViolations(
   { anomalies, diagnosis = 'eventual-anomaly' }: Pick<HistoryFindings, 'anomalies' | 'diagnosis'>,
   { cluster, conditions }: Pick<RunEvidence, 'cluster' | 'conditions'>,
 ): readonly ViolationGroup[] {
-  return anomalies.map((anomaly) => {
+  const occurrences = anomalies.flatMap(({ others = [], ...first }) => [
+    { ...first, count: others.reduce((rest, { count }) => rest - count, first.count) },
+    ...others.map((one) => ({ ...first, ...one })),
+  ]);
+  return occurrences.map((anomaly) => {
     const { name, title, kind, count, key, sentence, operations, line, typicalCause } = anomaly;
     const [first, last] = [operations[0], operations.at(-1)];
     const [fromNs, toNs] = anomaly.periodNs ?? [
@@ -42,6 +46,17 @@ export function listEventualViolations(
       ...(typicalCause !== null && { typicalCause }),
     });
     const tally = { name: diagnosis, title, count, rank: 0, example } as const;
-    return { kind, key, f: null, count, explanation: sentence, unmetConditions, tallies: [tally] };
+    return {
+      kind,
+      key,
+      f: null,
+      count,
+      explanation: sentence,
+      ...(diagnosis === 'lease-timing'
+        ? conditions.findTiming([{ invokeTime: fromNs, returnTime: toNs }])
+        : { unmetConditions }),
+      ...(diagnosis === 'broken-invariant' && { invariant: name }),
+      tallies: [tally],
+    };
   });
 }

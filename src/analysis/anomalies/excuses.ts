@@ -57,7 +57,8 @@ export function matchesKnownViolation(
   violation: ViolationGroup,
   { verdict, faults }: ExpectedViolationContext,
 ): boolean {
-  const { key, f, kinds } = entry;
+  const { key, f, kinds, invariant = violation.invariant } = entry;
+  if (invariant !== violation.invariant) return false;
   if (!wasFaultInjected(entry.faults, faults) || (key !== undefined && key !== violation.key))
     return false;
   if (kinds !== undefined) {

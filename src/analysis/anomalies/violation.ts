@@ -17,6 +17,8 @@ export interface ViolationGroup extends ViolationTiming {
   /** The function of the operations that observed the violation; null if it is unknown. */
   readonly f: string | null;
   readonly count: number;
+  /** The name of the broken invariant, if the violation is one. */
+  readonly invariant?: string;
   /** A description of the first of the violations. */
   readonly explanation: string;
   /** Present if the violations were observed after a fault had killed the leader. */

@@ -1,6 +1,7 @@
 import type { Json, Operation } from '../../../checker/index.ts';
 import type { DiagnosedOperation } from '../../results/diagnosis.ts';
 import type { EventualAnomaly } from '../../results/eventual.ts';
+import { getOrCreate } from '../../lib/get-or-create.ts';
 
 /** The anomalies of the eventual models, most serious first. */
 const CATALOG = {
@@ -118,38 +119,45 @@ export interface Evidence {
   readonly operations: readonly (Operation | undefined)[];
 }
 
-/** Counts the anomalies of a history, and keeps the first example of each. */
+/** Counts the anomalies of a history, and keeps the first example of each on each key. */
 export class AnomalyCollector {
-  readonly #found = new Map<EventualAnomalyName, { count: number; readonly first: Evidence }>();
+  readonly #found = new Map<
+    EventualAnomalyName,
+    Map<Evidence['key'], { count: number; readonly first: Evidence }>
+  >();
   readonly #lastBeforeLosses = new Map<EventualAnomalyName, Operation>();
 
   /** @param lost - the missing update, or a read that precedes the loss */
-  add(name: EventualAnomalyName, describe: () => Evidence, lost?: Operation): void {
+  add(
+    name: EventualAnomalyName,
+    describe: () => Evidence,
+    lost?: Operation,
+    key?: Evidence['key'],
+  ): void {
     if (lost && lost.id > (this.#lastBeforeLosses.get(name)?.id ?? -1))
       this.#lastBeforeLosses.set(name, lost);
-    const known = this.#found.get(name);
-    if (known === undefined) this.#found.set(name, { count: 1, first: describe() });
-    else known.count++;
+    const byKey = getOrCreate(this.#found, name, () => new Map());
+    getOrCreate(byKey, key, () => ({ count: 0, first: describe() })).count++;
   }
 
   list(toReported: (operation: Operation) => DiagnosedOperation): readonly EventualAnomaly[] {
     return EVENTUAL_ANOMALY_NAMES.flatMap((name) => {
-      const found = this.#found.get(name);
-      if (found === undefined) return [];
-      const { key = null, sentence } = found.first;
-      const listed = found.first.operations.filter((one) => one !== undefined).map(toReported);
-      const operations = [...new Map(listed.map((one) => [one.line, one])).values()].toSorted(
-        (a, b) => a.line - b.line,
-      );
+      const [first, ...others] = Array.from(this.#found.get(name)?.values() ?? [], (found) => {
+        const { key = null, sentence } = found.first;
+        const listed = found.first.operations.filter((one) => one !== undefined).map(toReported);
+        const operations = [...new Map(listed.map((one) => [one.line, one])).values()].toSorted(
+          (a, b) => a.line - b.line,
+        );
+        return { count: found.count, key, sentence, operations, line: listed.at(-1)?.line ?? null };
+      });
+      if (first === undefined) return [];
       const lastBeforeLoss = this.#lastBeforeLosses.get(name);
       return {
         name,
         ...CATALOG[name],
-        count: found.count,
-        key,
-        sentence,
-        operations,
-        line: listed.at(-1)?.line ?? null,
+        ...first,
+        count: others.reduce((sum, { count }) => sum + count, first.count),
+        ...(others.length > 0 && { others }),
         ...(lastBeforeLoss && { lastBeforeLoss: toReported(lastBeforeLoss) }),
       };
     });

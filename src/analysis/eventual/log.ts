@@ -155,7 +155,7 @@ class KeyLog {
       const { sentence, operations } = describe();
       return { key, sentence: `key ${key}: ${sentence}`, operations };
     };
-    this.#context.anomalies.add(name, describeWithKey, lost);
+    this.#context.anomalies.add(name, describeWithKey, lost, key);
   }
 
   #findMessage(value: Json): Message {

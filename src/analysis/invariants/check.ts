@@ -29,6 +29,7 @@ export async function checkInvariants(
   rules: InvariantRules,
   request: AnalysisRequest,
   watch: ModelWatch,
+  hasViolation: boolean,
 ): Promise<JudgeVerdict> {
   const allowance = new AnalysisBudget(request);
   const checkBudget = (): void => allowance.throwIfExhausted();
@@ -45,7 +46,7 @@ export async function checkInvariants(
     const history = await readKeyedHistory(request.paths[0] ?? '', checkBudget);
     allowance.recordReadTime();
     const beginNs = allowance.now();
-    const findings = judgeInvariants(rules, history, { guard, checkBudget });
+    const findings = judgeInvariants(rules, history, { guard, checkBudget }, hasViolation);
     const counts = { ok: 0, fail: 0, info: 0 };
     for (const { operation } of history.byKey.values().flatMap((all) => all))
       counts[operation.outcome]++;
@@ -56,11 +57,14 @@ export async function checkInvariants(
     const given = { completed: counts.ok, crashed: counts.info, failed: counts.fail };
     const times = { readNs: allowance.readNs, elapsedNs: Math.round(allowance.now() - beginNs) };
     const subject = `${plural(counts.ok + counts.info, 'operation')}, ${findings.subject}`;
+    const verdict = makeSingleKeyVerdict(
+      { valid, model, torn: history.isTorn, ...given, ...times },
+      'final-reads',
+    );
     return {
-      ...makeSingleKeyVerdict(
-        { valid, model, torn: history.isTorn, ...given, ...times },
-        'final-reads',
-      ),
+      ...verdict,
+      // An excuse for the violations must not let the undecided rest pass.
+      keys: { ...verdict.keys, unknown: Number(isOpen) },
       findings: { ...findings, subject },
     };
   } catch (error) {

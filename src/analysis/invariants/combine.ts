@@ -7,9 +7,10 @@ export function combineVerdicts(
 ): JudgeVerdict {
   if (ofModel === undefined) return ofInvariants;
   const { valid, findings } = ofInvariants;
+  const keys = { ...ofModel.keys, unknown: ofModel.keys.unknown || ofInvariants.keys.unknown };
   // The failures of the model stay, so that an excuse must cover them too.
-  if (valid === false && findings !== undefined) return { ...ofModel, valid, findings };
-  if (ofModel.valid !== true) return ofModel;
+  if (valid === false && findings !== undefined) return { ...ofModel, keys, valid, findings };
+  if (ofModel.valid !== true) return { ...ofModel, keys };
   if (valid !== true || findings === undefined) return ofInvariants;
   const words = { ...findings.words, kept: 'LINEARIZABLE' };
   const subject = `${findings.subject}, and the model ${ofModel.model}`;

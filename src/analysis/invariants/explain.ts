@@ -4,11 +4,14 @@ import { MILLISECOND } from '../../lib/duration.ts';
 import { withErrorLocation } from '../../lib/modules/error-location.ts';
 import { plural } from '../../lib/text.ts';
 import type { DiagnosedOperation } from '../../results/diagnosis.ts';
-import type { EventualAnomaly } from '../../results/eventual.ts';
+import type { AnomalyOccurrence, EventualAnomaly } from '../../results/eventual.ts';
 import type { PlacedOperation } from './read.ts';
 
 const SHRINK_CALLS_MAX = 500;
+/** The time for all keys that break one invariant. */
 const SHRINK_MS_MAX = 2_000;
+/** A prefix may fail only because it lacks a concurrent operation. This many longer ones must fail too. */
+const CONFIRMING_PREFIXES = 32;
 /** A fault shortly after the operations may have destroyed their effects. */
 const LATE_WORK_MS = 1_000;
 const SHOWN_OPERATIONS_MAX = 8;
@@ -26,18 +29,46 @@ export interface BrokenInvariant {
   readonly evaluate: (some: readonly PlacedOperation[]) => InvariantViolation | undefined;
 }
 
-/** @param count - the number of keys that break the invariant */
+/** @param further - the violations of the same invariant on other keys */
 export function explainBrokenInvariant(
-  broken: BrokenInvariant,
-  count: number,
+  first: BrokenInvariant,
+  further: readonly BrokenInvariant[],
   file: string,
 ): EventualAnomaly {
-  const { name, key, operations, final, violation } = broken;
-  const needed = findNeededOperations(broken);
+  const { name, operations, final } = first;
+  const endMs = performance.now() + SHRINK_MS_MAX;
+  const example = explainKey(first, file, endMs);
+  return {
+    name,
+    title: `Invariant "${name}" is broken`,
+    kind: 'other',
+    ...example,
+    count: 1 + further.length,
+    typicalCause: null,
+    history: [
+      ...selectAround(operations, example.operations[0]?.line).map((one) =>
+        describe(one, VALUE_LENGTH_MAX.listed, false),
+      ),
+      ...(final === undefined ? [] : [describe(final, VALUE_LENGTH_MAX.listedFinal, true)]),
+    ],
+    ...(further.length > 0 && { others: further.map((one) => explainKey(one, file, endMs)) }),
+  };
+}
+
+function explainKey(broken: BrokenInvariant, file: string, endMs: number): AnomalyOccurrence {
+  const { key, operations, final, violation } = broken;
+  const needed = findNeededOperations(broken, endMs);
   const isExplained = needed.length > 0 && needed.length <= SHOWN_OPERATIONS_MAX;
   const isUnknown = ({ operation }: PlacedOperation): boolean => operation.outcome === 'info';
-  const suspects = isExplained ? needed : operations.filter(isUnknown);
-  const shown = (suspects.length > 0 ? suspects : operations).slice(-SHOWN_OPERATIONS_MAX);
+  // The last needed operation has broken the invariant, so it is always shown.
+  const candidates = needed.length > 0 ? needed : operations;
+  const suspects =
+    isExplained || !operations.some(isUnknown)
+      ? candidates
+      : operations
+          .filter((one) => isUnknown(one) && one !== needed.at(-1))
+          .concat(needed.slice(-1));
+  const shown = suspects.slice(-SHOWN_OPERATIONS_MAX).toSorted((a, b) => a.line - b.line);
   const finals = final === undefined ? [] : [final];
   const message =
     violation.error === undefined
@@ -54,33 +85,29 @@ export function explainBrokenInvariant(
     0,
   );
   return {
-    name,
-    title: `Invariant "${name}" is broken`,
-    kind: 'other',
-    count,
+    count: 1,
     key,
     sentence: `${message}; ${scope}`,
     operations: [...shown, ...finals].map((one) =>
       describe(one, VALUE_LENGTH_MAX.shown, one === final),
     ),
-    line: (isExplained ? needed.at(-1) : (final ?? operations.at(-1)))?.line ?? null,
-    typicalCause: null,
+    line: (isExplained ? needed.at(-1) : (final ?? candidates.at(-1)))?.line ?? null,
     periodNs: [
       (period[0]?.start ?? 0) * MILLISECOND,
       (lastMs + (final === undefined ? 0 : LATE_WORK_MS)) * MILLISECOND,
     ],
-    history: [
-      ...selectAround(operations, shown).map((one) =>
-        describe(one, VALUE_LENGTH_MAX.listed, false),
-      ),
-      ...finals.map((one) => describe(one, VALUE_LENGTH_MAX.listedFinal, true)),
-    ],
   };
 }
 
-/** Removes operations for as long as the same assertion fails with the same message. */
-function findNeededOperations({ operations, violation, evaluate }: BrokenInvariant) {
-  const endMs = performance.now() + SHRINK_MS_MAX;
+/**
+ * Finds the operation from which on the same assertion fails with the same message, and removes the
+ * earlier operations that the failure does not need. Returns none if the invariant fails without any operation.
+ */
+function findNeededOperations(
+  { operations, violation, evaluate }: BrokenInvariant,
+  endMs: number,
+): readonly PlacedOperation[] {
+  if (performance.now() > endMs) return [];
   let calls = 0;
   const stillFails = (some: readonly PlacedOperation[]): boolean => {
     calls++;
@@ -91,25 +118,49 @@ function findNeededOperations({ operations, violation, evaluate }: BrokenInvaria
       return false;
     }
   };
-  let needed = operations;
-  for (let size = needed.length; size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    for (let at = 0; at < needed.length;) {
+  const length = findFailingLength(operations.length, (end) =>
+    stillFails(operations.slice(0, end)),
+  );
+  let needed = operations.slice(0, length);
+  for (let size = length - 1; size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
+    for (let at = 0; at < needed.length - 1;) {
       if (calls >= SHRINK_CALLS_MAX || performance.now() > endMs) return needed;
-      const fewer = needed.toSpliced(at, size);
-      if (stillFails(fewer)) needed = fewer;
+      const fewer = needed.toSpliced(at, Math.min(size, needed.length - 1 - at));
+      // A removal may create a violation of its own, such as a read without its write.
+      if (stillFails(fewer) && !stillFails(fewer.slice(0, -1))) needed = fewer;
       else at += size;
     }
   }
   return needed;
 }
 
-function selectAround(all: readonly PlacedOperation[], shown: readonly PlacedOperation[]) {
-  const first = shown[0] === undefined ? 0 : all.indexOf(shown[0]);
+/** Returns the length of the shortest prefix that fails together with the following ones. */
+function findFailingLength(total: number, fails: (length: number) => boolean): number {
+  for (let passing = -1; ;) {
+    let failing = total;
+    while (failing - passing > 1) {
+      const middle = Math.floor((passing + failing) / 2);
+      if (fails(middle)) failing = middle;
+      else passing = middle;
+    }
+    passing = Math.min(total - 1, failing + CONFIRMING_PREFIXES);
+    while (passing > failing && fails(passing)) passing--;
+    if (passing <= failing) return failing;
+  }
+}
+
+function selectAround(all: readonly PlacedOperation[], firstShownLine: number | undefined) {
+  const first = all.findIndex(({ line }) => line === firstShownLine);
   const from = Math.max(
     0,
     Math.min(first - LISTED_OPERATIONS_MAX / 2, all.length - LISTED_OPERATIONS_MAX),
   );
   return all.slice(from, from + LISTED_OPERATIONS_MAX);
+}
+
+/** Formats a final read with its result, such as `final done → null (line 12)`. */
+export function formatFinalRead(final: PlacedOperation): string {
+  return `${describe(final, VALUE_LENGTH_MAX.listed, true).description} (line ${final.line})`;
 }
 
 function describe(

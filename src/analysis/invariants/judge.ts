@@ -8,8 +8,10 @@ import { usageError } from '../../lib/failure-message.ts';
 import { withErrorLocation } from '../../lib/modules/error-location.ts';
 import { errorMessage, plural } from '../../lib/text.ts';
 import type { EventualAnomaly, HistoryFindings } from '../../results/eventual.ts';
-import { type BrokenInvariant, explainBrokenInvariant } from './explain.ts';
+import { type BrokenInvariant, explainBrokenInvariant, formatFinalRead } from './explain.ts';
 import type { KeyedHistory, PlacedOperation } from './read.ts';
+import { getOrCreate } from '../../lib/get-or-create.ts';
+import type { UserError } from '../../lib/user-error.ts';
 
 const NAMED_KEYS_MAX = 5;
 const DEFERRING_RESOURCES = ['PROMISE', 'Microtask', 'Timeout', 'Immediate'];
@@ -21,6 +23,8 @@ export interface InvariantRules {
   readonly finalRead: string | undefined;
   /** How long the final reads of a key may violate the invariants; undefined if they never may. */
   readonly withinNs: number | undefined;
+  /** The part of that time which passes before the first read. By default, all of it. */
+  readonly waitNs?: number | undefined;
 }
 
 export interface InvariantHooks {
@@ -35,17 +39,23 @@ interface KeyUnderTest {
   readonly operations: readonly PlacedOperation[];
   /** The final reads with distinct results. Without `finalRead`, one element that is undefined. */
   readonly finals: readonly (PlacedOperation | undefined)[];
-  /** A final read that starts earlier may precede work that is allowed to be late. */
-  readonly deadlineMs: number;
+  /** The final reads that may precede work that is allowed to be late. */
+  readonly early: ReadonlySet<PlacedOperation | undefined>;
 }
 
-/** @throws UserError (`usage`, GONG-E781) if an invariant throws anything but a failed assertion */
+/**
+ * @param hasViolation - whether the model of the workload has already refuted the history
+ * @throws UserError (`usage`, GONG-E781) if an invariant throws anything but a failed assertion, and
+ *   no violation is proven
+ */
 export function judgeInvariants(
   rules: InvariantRules,
   history: KeyedHistory,
   hooks: InvariantHooks,
+  hasViolation = false,
 ): HistoryFindings {
-  const broken = new Map<string, { first: BrokenInvariant; count: number }>();
+  const broken = new Map<string, BrokenInvariant[]>();
+  let error: UserError | undefined;
   const open = { unread: [] as string[], early: [] as string[] };
   let judged = 0;
   for (const [key, all] of history.byKey) {
@@ -59,21 +69,20 @@ export function judgeInvariants(
     }
     if (outcomes.has('ok')) judged++;
     for (const name of rules.invariants.keys()) {
-      const found = listViolations(name, tested, rules, hooks);
-      const first = found.find(
-        ({ final }) => (final?.operation.start ?? Infinity) >= tested.deadlineMs,
-      );
-      if (first === undefined && found.length > 0) open.early.push(key);
-      const known = broken.get(name);
-      if (first !== undefined)
-        broken.set(name, { first: known?.first ?? first, count: (known?.count ?? 0) + 1 });
+      const found = listViolations(name, tested, rules, hooks, (thrown) => (error ??= thrown));
+      const first = found.find(({ final }) => !tested.early.has(final));
+      if (first !== undefined) getOrCreate(broken, name, () => []).push(first);
+      else if (found.length > 0) open.early.push(key);
     }
   }
   const anomalies = [...rules.invariants.keys()].flatMap((name): readonly EventualAnomaly[] => {
-    const { first, count = 0 } = broken.get(name) ?? {};
-    return first === undefined ? [] : [explainBrokenInvariant(first, count, rules.file)];
+    const [first, ...further] = broken.get(name) ?? [];
+    return first === undefined ? [] : [explainBrokenInvariant(first, further, rules.file)];
   });
-  const undecided = explainMissingProof(open, judged, rules);
+  if (error !== undefined && anomalies.length === 0 && !hasViolation) throw error;
+  const undecided = error
+    ? `${error.message}: ${error.why}`
+    : explainMissingProof(open, judged, rules);
   const name = anomalies[0]?.name;
   return {
     words: {
@@ -91,10 +100,12 @@ export function judgeInvariants(
 function splitKey(
   key: string,
   all: readonly PlacedOperation[],
-  { finalReads }: KeyedHistory,
+  { rounds }: KeyedHistory,
   { finalRead, withinNs }: InvariantRules,
 ): KeyUnderTest {
-  if (finalRead === undefined) return { key, operations: all, finals: [undefined], deadlineMs: 0 };
+  if (finalRead === undefined)
+    return { key, operations: all, finals: [undefined], early: new Set() };
+  const [finalReads] = rounds;
   const others = all.filter(({ operation }) => operation.f !== finalRead);
   // Without the mark of a run, a read is final if it follows all other operations of its key.
   const quietMs =
@@ -106,13 +117,23 @@ function splitKey(
   const isFinal = ({ line, operation }: PlacedOperation): boolean =>
     operation.f === finalRead && (finalReads ? line > finalReads.line : operation.start > quietMs);
   const served = all.filter((one) => isFinal(one) && one.operation.outcome === 'ok');
-  const decisive =
-    withinNs === undefined ? served : keepLast(served, ({ node, process }) => node ?? process);
+  const early = new Set<PlacedOperation>();
+  // Each round has its own deadline, and no later round excuses it.
+  const decisive = (
+    finalReads ? rounds : [{ line: 0, endLine: Infinity, startMs: quietMs }]
+  ).flatMap((round) => {
+    const own = served.filter(({ line }) => line > round.line && line < round.endLine);
+    if (withinNs === undefined) return own;
+    const last = keepLast(own, ({ node, process }) => node ?? process);
+    for (const one of last)
+      if (one.operation.start < round.startMs + withinNs / MILLISECOND) early.add(one);
+    return last;
+  });
   return {
     key,
     operations: all.filter((one) => !isFinal(one)),
-    finals: keepLast(decisive, ({ operation }) => canonicalJson(operation.output)),
-    deadlineMs: withinNs === undefined ? 0 : quietMs + withinNs / MILLISECOND,
+    finals: keepLast(decisive, (one) => `${early.has(one)} ${canonicalJson(one.operation.output)}`),
+    early,
   };
 }
 
@@ -125,6 +146,7 @@ function listViolations(
   { key, operations, finals }: KeyUnderTest,
   { file, invariants, finalRead }: InvariantRules,
   { guard }: InvariantHooks,
+  onError: (error: UserError) => void,
 ): readonly BrokenInvariant[] {
   const invariant = invariants.get(name) ?? (() => {});
   return finals.flatMap((final) => {
@@ -141,13 +163,17 @@ function listViolations(
       return violation === undefined ? [] : { name, key, operations, final, violation, evaluate };
     } catch (cause) {
       const text = cause instanceof Error ? `${cause.name}: ${cause.message}` : errorMessage(cause);
-      throw usageError({
-        code: 'GONG-E781',
-        what: `${file}: the invariant "${name}" threw an error on the key ${key}`,
-        why: withErrorLocation(text, cause, file),
-        fix: `correct the function; only a failed assertion or the result false counts as a violation${finalRead === undefined ? ', and final needs a finalRead' : ''}`,
-        cause,
-      });
+      const input = final === undefined ? '' : `, after the ${formatFinalRead(final)}`;
+      onError(
+        usageError({
+          code: 'GONG-E781',
+          what: `${file}: the invariant "${name}" threw an error on the key ${key}`,
+          why: withErrorLocation(text, cause, file) + input,
+          fix: `correct the function, or assert the form of the results, because the store may be at fault; only a failed assertion or the result false counts as a violation${finalRead === undefined ? ', and final needs a finalRead' : ''}`,
+          cause,
+        }),
+      );
+      return [];
     }
   });
 }

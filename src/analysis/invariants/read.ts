@@ -18,11 +18,18 @@ export interface PlacedOperation {
   readonly operation: RecordedOperation;
 }
 
+/** The final reads of a run, or one repetition of them in its audit. */
+export interface ReadRound {
+  readonly line: number;
+  readonly endLine: number;
+  readonly startMs: number;
+}
+
 export interface KeyedHistory {
   /** In the order of their invocations. Operations without a key have the key `''`. */
   readonly byKey: ReadonlyMap<string, readonly PlacedOperation[]>;
-  /** Where the final reads begin. Undefined unless a run has reached them. */
-  readonly finalReads: { readonly line: number; readonly startMs: number } | undefined;
+  /** Empty unless a run has reached its final reads. */
+  readonly rounds: readonly ReadRound[];
   readonly isTorn: boolean;
 }
 
@@ -83,7 +90,7 @@ class OperationCollector {
   readonly #path: string;
   readonly #byKey = new Map<string, OpenOperation[]>();
   readonly #open = new Map<number, OpenOperation>();
-  #finalReads: KeyedHistory['finalReads'];
+  readonly #rounds: Mutable<ReadRound>[] = [];
   /** After an unknown outcome, the process id of a client grows by the number of clients. */
   #clients = Infinity;
   #line = 0;
@@ -106,8 +113,10 @@ class OperationCollector {
     const ms = time === undefined ? line : time / MILLISECOND;
     if (process === 'nemesis') {
       if (f !== FINAL_READS_EVENT_NAME) return;
-      this.#finalReads ??= { line, startMs: ms };
-      this.#clients = Number((Object(value) as { clients?: unknown }).clients) || Infinity;
+      const last = this.#rounds.at(-1);
+      if (last !== undefined) last.endLine = Math.min(last.endLine, line);
+      else this.#clients = Number((Object(value) as { clients?: unknown }).clients) || Infinity;
+      if (value !== 'end') this.#rounds.push({ line, endLine: Infinity, startMs: ms });
       return;
     }
     if (type === 'invoke') return this.#invoke(event, process, ms);
@@ -122,7 +131,7 @@ class OperationCollector {
   finish(): Omit<KeyedHistory, 'isTorn'> {
     for (const { process, operation } of this.#byKey.values().flatMap((all) => all))
       operation.client = isReservedClient(process) ? process : process % this.#clients;
-    return { byKey: this.#byKey, finalReads: this.#finalReads };
+    return { byKey: this.#byKey, rounds: this.#rounds };
   }
 
   #invoke({ f, key = '', value: input = null, node }: Event, process: number, start: number): void {

@@ -15,11 +15,14 @@ export function readInvariantRules(file: string, workload: object): InvariantRul
   const rules = { file, invariants: new Map(entries as [string, Invariant][]) };
   if (finalRead === undefined || typeof finalRead === 'string')
     return { ...rules, finalRead, withinNs: undefined };
-  const { f, within, ...others } = isObject(finalRead) ? finalRead : {};
+  const { f, within, wait = within, ...others } = isObject(finalRead) ? finalRead : {};
   const withinNs = typeof within === 'string' ? parseDuration(within) : undefined;
   const isTime = withinNs !== undefined && withinNs <= WITHIN_NS_MAX;
   if (typeof f !== 'string' || !isTime || Object.keys(others).length > 0)
     return "finalRead must be a name, or an object such as { f: 'jobs', within: '30s' } with at most 1h";
   if (entries.length === 0) return 'finalRead.within needs invariants, which end the repetition';
-  return { ...rules, finalRead: f, withinNs };
+  const waitNs = typeof wait === 'string' ? parseDuration(wait) : undefined;
+  if (waitNs === undefined || waitNs > withinNs)
+    return "finalRead.wait must be a duration such as '5s', and at most finalRead.within";
+  return { ...rules, finalRead: f, withinNs, waitNs };
 }

@@ -38,7 +38,8 @@ export class InvariantJudge implements LiveHistoryChecker {
   async verdict({ budgetNs, memoryBytesMax, signal }: FinalCheckLimits): Promise<JudgeVerdict> {
     const limits = { budgetNs, memoryBytesMax, signal };
     const ofModel = await this.#model?.verdict(limits);
-    const request = { ...limits, name: this.#path, paths: [this.#path], skipsModel: true };
+    const checkedModel = { valid: ofModel?.valid ?? true };
+    const request = { ...limits, name: this.#path, paths: [this.#path], checkedModel };
     return combineVerdicts(ofModel, (await judgeWithCustomModel(this.#file, request)).verdict);
   }
 

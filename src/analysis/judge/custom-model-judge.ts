@@ -9,6 +9,7 @@ import {
 import type { AnalysisRequest, ModelVerdictResult } from './analysis.ts';
 import { customModelFailureError } from './choose-model.ts';
 import type { JudgeProgress } from './decide-all.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
 
 /** The protocol of the thread that checks a history with a custom model. */
 export interface CustomModelThreadProtocol extends ThreadProtocol {
@@ -16,7 +17,7 @@ export interface CustomModelThreadProtocol extends ThreadProtocol {
     /** The path of the model file. */
     readonly model: string;
     readonly request: Omit<AnalysisRequest, 'signal' | 'now' | 'onRead' | 'onProgress'>;
-    readonly skipsModel: boolean;
+    readonly checkedModel: Pick<JudgeVerdict, 'valid'> | undefined;
     /** Shared counters that detect a hanging model; see `WATCHDOG_SLOT_INDEXES`. */
     readonly watch: Int32Array;
   };
@@ -63,8 +64,8 @@ const HEAP_MEBIBYTES_MAX = 4096;
 export interface CustomModelOptions extends Omit<AnalysisRequest, 'now'> {
   /** The time limit for one call of the model. Default 5 s. */
   readonly answerLimitNs?: number;
-  /** If true, only the invariants of the file are checked. */
-  readonly skipsModel?: boolean;
+  /** The result of the model, if it is known. Only the invariants of the file are then checked. */
+  readonly checkedModel?: Pick<JudgeVerdict, 'valid'>;
 }
 
 /**
@@ -79,7 +80,7 @@ export async function judgeWithCustomModel(
   {
     signal,
     answerLimitNs = MODEL_CALL_TIMEOUT_NS,
-    skipsModel = false,
+    checkedModel,
     onRead,
     onProgress,
     ...request
@@ -101,13 +102,13 @@ export async function judgeWithCustomModel(
   signal?.addEventListener('abort', interrupt);
   const guard = startWatchdog(watch, () => thread.setResponseTimeout(0), answerLimitNs);
   try {
-    return await thread.request({ model, request, skipsModel, watch });
+    return await thread.request({ model, request, checkedModel, watch });
   } catch (error) {
     if (!(error instanceof ThreadLostError)) throw error;
     const operation = Atomics.load(watch, WATCHDOG_SLOT_INDEXES.operation);
     // Only the thread knows line numbers, so the error names the event's position instead.
     const where = operation === 0 ? name : `${name}, event ${operation}`;
-    const late = `${skipsModel ? 'an invariant' : 'the model'} did not return within ${answerLimitNs / SECOND} s`;
+    const late = `${checkedModel ? 'an invariant' : 'the model'} did not return within ${answerLimitNs / SECOND} s`;
     throw customModelFailureError({
       where,
       model,

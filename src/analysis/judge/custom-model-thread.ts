@@ -23,7 +23,7 @@ function reportProgress(progress: CustomModelThreadProtocol['progress']): void {
 async function checkWithCustomModel({
   model,
   request: given,
-  skipsModel,
+  checkedModel,
   watch: counters,
 }: CustomModelThreadProtocol['question']): Promise<CustomModelThreadProtocol['answer']> {
   const watch = reportModelCalls(counters);
@@ -36,12 +36,14 @@ async function checkWithCustomModel({
   };
   if (rules !== undefined) requirePlainRequest(request, own !== undefined);
   const analysis =
-    own === undefined || skipsModel
+    own === undefined || checkedModel !== undefined
       ? undefined
       : await analyzeWithChosenCheck({ model: own }, request);
   assert(analysis?.type !== 'isolation', 'the custom model was not used for the check');
   if (rules === undefined) return defined(analysis, 'the file has neither a model nor invariants');
-  const verdict = combineVerdicts(analysis?.verdict, await checkInvariants(rules, request, watch));
+  const hasViolation = (checkedModel ?? analysis?.verdict)?.valid === false;
+  const ofInvariants = await checkInvariants(rules, request, watch, hasViolation);
+  const verdict = combineVerdicts(analysis?.verdict, ofInvariants);
   const interpretation = { type: 'whole-history', model, decidedBy: 'user' } as const;
   return { type: 'model', interpretation, remarks: [], ...analysis, verdict };
 }

@@ -4,7 +4,7 @@ import { formatDuration, MILLISECOND } from '../../lib/duration.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { plural } from '../../lib/text.ts';
 import type { DiagnosedOperation } from '../../results/diagnosis.ts';
-import type { EventualAnomaly, HistoryFindings } from '../../results/eventual.ts';
+import type { AnomalyOccurrence, HistoryFindings } from '../../results/eventual.ts';
 import { LEASE_TERMS_EVENT_NAME, type LeaseTerms } from '../../results/lease-terms.ts';
 import type { LoadedHistory } from '../histories/read.ts';
 import { createLineMapper } from '../judge/choose-model.ts';
@@ -64,17 +64,22 @@ export function judgeLeaseTiming(history: LoadedHistory): HistoryFindings {
   // The terms omit later disturbances, such as the faults of an audit.
   const disturbancesNs: readonly Period[] = [...terms.disturbancesNs, [event.time, Infinity]];
   const leases = selectUndisturbedLeases(operations, { ...terms, disturbancesNs });
+  const skipped = listLeases(operations, terms.toleranceNs).length - leases.length;
+  const skips =
+    skipped === 0
+      ? ''
+      : `; ${skipped} more skipped, because a fault, an election or a slow response may have moved their end`;
   const hidesEarly = operations.some((one) => ttlOf(one) <= terms.toleranceNs);
   const lineOf = createLineMapper(history);
   const anomalies = (['early', 'late'] as const).flatMap((timing) => {
-    const found = leases.filter((one) => one.timing === timing);
-    return found[0] === undefined
-      ? []
-      : describeAnomaly(found[0], timing, found.length, terms, lineOf);
+    const [first, ...others] = leases
+      .filter((one) => one.timing === timing)
+      .map((one) => describeAnomaly(one, terms, lineOf));
+    return first ? { ...ANOMALIES[timing], ...first, count: 1 + others.length, others } : [];
   });
   return {
     ...base,
-    subject: `${plural(leases.length, 'lease')} with a tolerance of ${formatDuration(terms.toleranceNs)}${hidesEarly ? ', which hides early ends unless workload.leaseMs exceeds it' : ''}`,
+    subject: `${plural(leases.length, 'lease')} with a tolerance of ${formatDuration(terms.toleranceNs)}${hidesEarly ? ', which hides early ends unless workload.leaseMs exceeds it' : ''}${skips}`,
     anomalies,
     ...(leases.length === 0 && {
       undecided:
@@ -83,10 +88,10 @@ export function judgeLeaseTiming(history: LoadedHistory): HistoryFindings {
   };
 }
 
-/** Returns the leases whose end the history shows, unless the store may rightly have extended or lost them. */
+/** Returns the leases whose end the history shows, unless the store may rightly have moved that end. */
 export function selectUndisturbedLeases(
   operations: readonly Operation[],
-  { toleranceNs, disturbancesNs }: LeaseTerms,
+  { toleranceNs, disturbancesNs, clockStepsNs = disturbancesNs }: LeaseTerms,
 ): readonly ObservedLease[] {
   // A store that responds this slowly may also be late with its expiries.
   const stalls = operations
@@ -97,16 +102,22 @@ export function selectUndisturbedLeases(
     .map(({ invokeTime, returnTime }): Period => [invokeTime, returnTime]);
   const overlaps = (periods: readonly Period[], fromNs: number, toNs: number): boolean =>
     periods.some(([start, end]) => start <= toNs && end >= fromNs);
+  return listLeases(operations, toleranceNs)
+    .filter(({ timing, grant, witness }) => {
+      const endNs = Math.max(grant.returnTime, witness.returnTime);
+      // The holder of a lease relies on its whole time to live, also during a fault.
+      if (overlaps(timing === 'early' ? clockStepsNs : disturbancesNs, grant.invokeTime, endNs))
+        return false;
+      return timing !== 'late' || !overlaps(stalls, grant.returnTime + ttlOf(grant), endNs);
+    })
+    .toSorted((a, b) => a.witness.id - b.witness.id);
+}
+
+function listLeases(operations: readonly Operation[], toleranceNs: number): ObservedLease[] {
   return Map.groupBy(operations, ({ key }) => key)
     .values()
     .flatMap((ofKey) => observeLeases(ofKey, toleranceNs))
-    .filter(({ timing, grant, witness }) => {
-      const endNs = Math.max(grant.returnTime, witness.returnTime);
-      if (overlaps(disturbancesNs, grant.invokeTime, endNs)) return false;
-      return timing !== 'late' || !overlaps(stalls, grant.returnTime + ttlOf(grant), endNs);
-    })
-    .toArray()
-    .toSorted((a, b) => a.witness.id - b.witness.id);
+    .toArray();
 }
 
 /** @param operations - those of one lock, in the order of their invocations */
@@ -146,12 +157,10 @@ function* observeLeases(
 }
 
 function describeAnomaly(
-  { grant, witness }: ObservedLease,
-  timing: keyof typeof ANOMALIES,
-  count: number,
+  { timing, grant, witness }: ObservedLease,
   { toleranceNs }: LeaseTerms,
   lineOf: (id: number) => number,
-): EventualAnomaly {
+): AnomalyOccurrence {
   const describe = ({
     id,
     process,
@@ -175,8 +184,7 @@ function describeAnomaly(
       ? `was granted again ${formatDuration(Math.max(grant.returnTime, witness.returnTime) - grant.invokeTime)} after its request`
       : `was still held ${formatDuration(witness.invokeTime - grant.returnTime)} after its grant`;
   return {
-    ...ANOMALIES[timing],
-    count,
+    count: 1,
     key: grant.key ?? null,
     sentence: `the lock ${grant.key} with a lease of ${formatDuration(ttlOf(grant))} ${observation}; the tolerance is ${formatDuration(toleranceNs)}`,
     operations: [describe(grant), describe(witness)],

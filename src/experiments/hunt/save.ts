@@ -6,7 +6,7 @@ import { shellQuote } from '../../lib/text.ts';
 import { type LoadedRunDirectory, readRunRecord } from '../../report/index.ts';
 import { regenerateReports } from '../../report/write.ts';
 import { writeAtomically, writeJson } from '../../results/atomic-file.ts';
-import { writeManifest } from '../../results/manifest.ts';
+import { readManifest, writeManifest } from '../../results/manifest.ts';
 import { createDiscardableRunDir, createUniqueDirectory } from '../../results/run-dir.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { readDefaultSettings } from '../run/recorded-settings.ts';
@@ -20,6 +20,7 @@ import { toReplayFile, type Trial } from './trial.ts';
 import { markFinished } from '../outcome/unfinished.ts';
 import { pickOptions } from '../../lib/options/values.ts';
 import { optionsToArgs } from '../../lib/options/command-line.ts';
+import { runPaths } from '../../results/paths.ts';
 
 /** Returns the arguments of `gong` that replay a file. A planted bug is never part of the file. */
 function replayArgs(file: string, defect: string | undefined): readonly string[] {
@@ -100,9 +101,11 @@ export async function writeReplayFile(
   directory: string,
   { trial, ...rest }: Replay,
 ): Promise<void> {
+  const manifest = await readManifest(runPaths(directory).manifest).catch(() => undefined);
   await writeJson(path.join(directory, REPLAY_FILE_NAME), {
     schema: 1,
     ...rest,
+    terms: manifest?.terms,
     ...toReplayFile(trial),
   });
 }

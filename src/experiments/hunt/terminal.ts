@@ -29,6 +29,8 @@ import { listRounds } from './trial-rounds.ts';
 import { findScenarioObstacle } from './trial-source.ts';
 import { describeOmittedWorkloads, listUndrawnFaults } from './untested.ts';
 import { countInjectedFaults } from './coverage.ts';
+import { LARGE_SHARE_SETTING } from '../../contracts/workload.ts';
+import { takesStrings } from '../../targets/large-values/sender.ts';
 
 const PROGRESS_BAR_COLUMNS = 24;
 const REDRAW_INTERVAL_MS = 1_000;
@@ -49,6 +51,11 @@ export function describeHuntPlan(
   const { space, seed, budgetNs, jobs } = request;
   const { target, defect } = space.base;
   const choices = space.workloads.flat();
+  const workloads = choices.map(({ config }) => config.workload);
+  const omitsLargeValues =
+    space.base.clusterKind.startsNodes &&
+    !takesStrings(target, workloads) &&
+    workloads.some(({ settings }) => settings?.includes(LARGE_SHARE_SETTING));
   const kinds = space.clusters.flatMap(({ faults }) =>
     faults.map(({ kind, shape, isRestricted }) => (isRestricted ? `${kind}:${shape}` : kind)),
   );
@@ -78,6 +85,9 @@ export function describeHuntPlan(
     ...warnings.map((warning) => `  warning   ${warning}`),
     ...describeUntestedFaults(omitted).map((line) => `  omitted   ${line}`),
     ...describeOmittedWorkloads(space).map((line) => `  omitted   workload ${line}`),
+    ...(omitsLargeValues
+      ? ['  omitted   large values: declare valueBytesMax if the store takes strings']
+      : []),
     ...(scenarios.length === 0
       ? []
       : [`  scenarios ${listDistinct(scenarios.map(({ name }) => name))}`]),

@@ -8,6 +8,7 @@ import type { ReplayOptions } from '../run/replay-file.ts';
 import type { DrawnRounds } from './rounds.ts';
 import type { WorkloadMix } from './workload-rotation.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
+import type { Workload } from '../../contracts/workload.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
@@ -80,12 +81,14 @@ function keepsLeasePromise(
  * Returns the values of `--set` for a trial.
  *
  * @param trial - undefined for the first trial, which keeps the default read share and draws no optional setting
+ * @param workloads - all workloads of the hunt
  */
 export function drawSettings(
   mix: WorkloadMix,
   given: ReplayOptions,
   trial: (DrawnRounds & { readonly rate: number; readonly turns: SettingTurns }) | undefined,
   random: SeededRandomGenerator,
+  workloads: readonly Workload[],
 ): readonly string[] {
   const { config } = mix[0];
   const { target, clusterKind } = config;
@@ -106,7 +109,7 @@ export function drawSettings(
   const readShare = isWriting
     ? WRITING_READ_SHARE
     : random.pick(mayReadMostly ? READ_SHARES : READ_SHARES.slice(0, -1));
-  const [largeShare] = mix.flatMap((one) => chooseLargeShare(one.config) ?? []);
+  const [largeShare] = mix.flatMap((one) => chooseLargeShare(one.config, workloads) ?? []);
   const ofWorkloads = {
     ...(trial && { ...drawWorkloadSettings(mix, random), 'workload.readShare': String(readShare) }),
     ...(largeShare !== undefined && { 'workload.largeShare': String(largeShare) }),

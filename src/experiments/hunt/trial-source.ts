@@ -307,7 +307,8 @@ export class TrialSource {
     const { options } = this.#options;
     const rate = Number.parseFloat(options.rate ?? drawn.rate ?? 'Infinity');
     const later = rounds && { ...rounds, rate, turns: this.#settings };
-    const set = drawSettings(mix, options, later, random);
+    const workloads = this.#options.space.workloads.flat().map(({ config }) => config.workload);
+    const set = drawSettings(mix, options, later, random, workloads);
     const { set: _given, ...fixed } = options;
     const { seed, ...others } = drawn;
     return { ...others, ...fixed, ...(set.length > 0 && { set }), seed };

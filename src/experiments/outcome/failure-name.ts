@@ -123,7 +123,8 @@ function nameBrokenInvariants(
 ): { readonly invariants: readonly NamedFailure[]; readonly hasOthers: boolean } {
   const all = listDiagnoses(record, kind);
   const broken = all.filter(({ name }) => name === 'broken-invariant');
-  const invariants = broken.map(
+  const failing = broken.filter(({ isExcused }) => !isExcused);
+  const invariants = (all.every(({ isExcused }) => isExcused) ? broken : failing).map(
     ({ name, title, summary, typicalCause, anomaly }): NamedFailure => ({
       kind: `invariant:${anomaly}`,
       exit: EXIT.violation,

@@ -107,7 +107,11 @@ function buildCheckedWorkload(
     invariants:
       rules.invariants.size === 0
         ? undefined
-        : { withinNs: rules.withinNs, isSettled: createSettlementTest(rules, code) },
+        : {
+            withinNs: rules.withinNs,
+            waitNs: rules.waitNs,
+            isSettled: createSettlementTest(rules, code),
+          },
     drawInput(f, context) {
       const input = callOperation(code, f, () => operations[f]?.(context) ?? null);
       const { value, nonJson } = copyAsJson(input);
@@ -148,7 +152,7 @@ function buildCheckedWorkload(
   );
 }
 
-/** A mistake in an invariant ends the repetition of the final reads. The check then reports it. */
+/** An invariant that hangs ends the repetition of the final reads. One that throws may only lack late data. */
 function createSettlementTest(
   { invariants }: InvariantRules,
   code: UserCodeBoundary,
@@ -160,8 +164,8 @@ function createSettlementTest(
       code.run(() => invariants.values().every((one) => !evaluateInvariant(one, context)));
     try {
       return hasMistake || script.runInContext(sandbox, { timeout: CHECK_TIMEOUT_MS }) === true;
-    } catch {
-      return (hasMistake = true);
+    } catch (error) {
+      return (hasMistake = isRecord(error) && error['code'] === 'ERR_SCRIPT_EXECUTION_TIMEOUT');
     }
   };
 }

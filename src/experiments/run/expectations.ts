@@ -32,6 +32,7 @@ const ALLOWED_ENTRY_FIELDS: ReadonlySet<string> = new Set([
   'kinds',
   'faults',
   'key',
+  'invariant',
   'f',
   'reason',
   'expires',

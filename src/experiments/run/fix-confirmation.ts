@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { addImpliedOptions } from './implied-options.ts';
 import { isWorkloadSetting } from './load-flags.ts';
@@ -10,27 +11,76 @@ import {
   pickOptions,
 } from '../../lib/options/values.ts';
 import { flagOfOption } from '../../lib/options/command-line.ts';
+import type { Manifest } from '../../results/manifest.ts';
+import { digestCheckTerms, listWorkloadFiles } from './check-terms.ts';
+import { listWorkloadNames, readRunConfig } from './options.ts';
 
 /** The other options cannot hide a failure other than by fixing it. */
 const TEST_OPTIONS = listOptionsAffecting('setup', 'load', 'faults', 'checks');
+
+/** A checkout or a copy writes its files in any order, within this time. */
+const COPY_MS_MAX = 2_000;
 
 export interface MeasuredReplay {
   readonly passesToConfirm: number;
   /** The flags that change the load, the faults or the checks of the replay. */
   readonly changedFlags: readonly string[];
+  /** Names the part of a run's terms that differs from those of the finding, if one does. */
+  readonly findChangedTerm: (terms: Manifest['terms']) => string | undefined;
 }
 
+const [PROMISE, WORKLOAD_FILE] = ["the target's promise", 'the workload file'];
+
 /** Returns undefined unless the run replays a failure whose rate a hunt has measured. */
-export function findMeasuredReplay(flags: GivenOptions): MeasuredReplay | undefined {
+export async function findMeasuredReplay(flags: GivenOptions): Promise<MeasuredReplay | undefined> {
   const { schedule } = flags;
   if (schedule === undefined) return undefined;
-  const passesToConfirm = readReplayFile(schedule)?.passesToConfirm;
+  const { passesToConfirm, terms } = readReplayFile(schedule) ?? {};
   if (passesToConfirm === undefined) return undefined;
   const measured = pickTestOptions(addImpliedOptions({ schedule }));
   const given = pickTestOptions(flags);
   const changed = OPTION_NAMES.filter((name) => !isDeepStrictEqual(measured[name], given[name]));
   const changedFlags = changed.map((name) => flagOfOption(name, given[name] === false));
-  return { passesToConfirm, changedFlags };
+  const inferred = terms === undefined ? await inferChangedTerm(schedule, flags) : undefined;
+  return {
+    passesToConfirm,
+    changedFlags,
+    findChangedTerm: (now) => inferred ?? compareTerms(terms, now),
+  };
+}
+
+function compareTerms(before: Manifest['terms'], now: Manifest['terms']): string | undefined {
+  if (before === undefined) return undefined;
+  for (const [workload, { promise, workloadFile }] of Object.entries(now ?? {})) {
+    if (workloadFile !== before[workload]?.workloadFile) return WORKLOAD_FILE;
+    if (promise !== before[workload]?.promise) return PROMISE;
+  }
+  return undefined;
+}
+
+/** An older replay file has no terms. Its options give the promise, and its age shows a later edit. */
+async function inferChangedTerm(
+  schedule: string,
+  flags: GivenOptions,
+): Promise<string | undefined> {
+  const names = listWorkloadNames(flags);
+  const savedMs = statSync(schedule).mtimeMs + COPY_MS_MAX;
+  if (names.flatMap(listWorkloadFiles).some((file) => statSync(file).mtimeMs > savedMs))
+    return WORKLOAD_FILE;
+  // The faults and the settings of the workloads do not affect the promise.
+  const resolve = ({ schedule: _, set = [], ...options }: GivenOptions) => {
+    const own = {
+      ...DEFAULT_RUN_FLAGS,
+      ...options,
+      set: set.filter((one) => !isWorkloadSetting(one)),
+    };
+    const configs = names.map((workload) => readRunConfig({ ...own, workload, dryRun: true }));
+    return Promise.all(configs).then(digestCheckTerms, () => undefined);
+  };
+  const stored = addImpliedOptions({ schedule });
+  // The files of the faulty store may no longer exist.
+  const before = (await resolve(stored)) ?? (await resolve({ ...flags, set: stored.set ?? [] }));
+  return compareTerms(before, await resolve(flags));
 }
 
 function pickTestOptions(options: GivenOptions): GivenOptions {
@@ -41,8 +91,9 @@ function pickTestOptions(options: GivenOptions): GivenOptions {
 
 /** Decides whether replays without a failure confirm a fix. The counts are numbers of runs. */
 export function assessFix(
-  { passesToConfirm, changedFlags }: MeasuredReplay,
+  { passesToConfirm, changedFlags, findChangedTerm }: MeasuredReplay,
   { passed, excused }: { readonly passed: number; readonly excused: number },
+  termsOfRuns: readonly Manifest['terms'][],
 ): { readonly isConfirmed: boolean; readonly text: string } {
   const refuse = (text: string) => ({ isConfirmed: false, text });
   if (excused > 0) return refuse('that is no evidence of a fix, because violations were excused');
@@ -50,6 +101,9 @@ export function assessFix(
     return refuse(
       `that is no evidence of a fix, because ${changedFlags.join(', ')} changed the replay`,
     );
+  const term = termsOfRuns.map(findChangedTerm).find((one) => one !== undefined);
+  if (term !== undefined)
+    return refuse(`that is no evidence of a fix, because ${term} has changed since the finding`);
   return passed < passesToConfirm
     ? refuse(`${passesToConfirm} passes would confirm a fix with 95 % confidence`)
     : { isConfirmed: true, text: 'that confirms a fix with 95 % confidence' };

@@ -14,6 +14,7 @@ import { collectEffectiveSettings, collectTargetSettings } from './recorded-sett
 import { locateProgram } from './tested-program.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
 import { parseStoredArgs } from '../../lib/options/command-line.ts';
+import { digestCheckTerms } from './check-terms.ts';
 
 export interface ManifestInputs {
   readonly flags: RunFlags;
@@ -64,6 +65,7 @@ export async function buildManifest(config: RunConfig, run: ManifestInputs): Pro
           workloads: config.workloads.map(({ workload }) => workload.name),
           model: config.workloads.map(({ model }) => model).join(','),
         }),
+    terms: digestCheckTerms(config.workloads ?? [config]),
     ...(footprint && { footprint }),
     config: { ...collectEffectiveSettings(flags, config), ...run.settings },
     plan,
@@ -74,7 +76,8 @@ export async function buildManifest(config: RunConfig, run: ManifestInputs): Pro
 export async function recordServerSettings(path: string, config: RunConfig): Promise<void> {
   const { isolation: _isolation, allow: _allow, ...manifest } = await readManifest(path);
   const settings = { ...manifest.config, ...collectTargetSettings(config) };
-  await writeManifest(path, { ...manifest, ...describeCheck(config), config: settings });
+  const terms = digestCheckTerms([config]);
+  await writeManifest(path, { ...manifest, ...describeCheck(config), terms, config: settings });
 }
 
 function describeCheck(

@@ -14,6 +14,7 @@ import {
 } from '../../lib/options/values.ts';
 import { namesRunningCluster } from './endpoints-flag.ts';
 import { REMOTE_OPTION_NAMES } from './remote-flags.ts';
+import type { Manifest } from '../../results/manifest.ts';
 
 export type ReplayOptions = Pick<GivenOptions, NamesIn<'replay'>>;
 
@@ -36,6 +37,10 @@ const OPTIONS_SCHEMA = z.strictObject(
 const REPLAY_FILE_SCHEMA = z.looseObject({
   options: z.unknown().refine((value) => value !== undefined),
   reproduction: z.object({ passesToConfirm: z.number() }).optional().catch(undefined),
+  terms: z
+    .record(z.string(), z.object({ promise: z.string(), workloadFile: z.string().optional() }))
+    .optional()
+    .catch(undefined),
 });
 
 /** The replay file in the run directory of a trial. */
@@ -45,6 +50,8 @@ export interface ReplayFile {
   readonly options: ReplayOptions;
   /** The number of consecutive passes that would confirm a fix, if the hunt measured it. */
   readonly passesToConfirm: number | undefined;
+  /** Those of the run with the finding. Older files have none. */
+  readonly terms: Manifest['terms'];
 }
 
 /**
@@ -67,7 +74,11 @@ export function readReplayFile(schedule: string): ReplayFile | undefined {
   if (file === undefined) return undefined;
   const { data, error } = OPTIONS_SCHEMA.safeParse(file.options);
   if (data !== undefined)
-    return { options: data, passesToConfirm: file.reproduction?.passesToConfirm };
+    return {
+      options: data,
+      passesToConfirm: file.reproduction?.passesToConfirm,
+      terms: file.terms,
+    };
   const [issue] = error.issues;
   const location = ['options', ...(issue?.path ?? [])].map(String).join('.');
   throw invalidScheduleError(`${path}, ${location}`, issue?.message ?? '');

@@ -30,8 +30,11 @@ import {
   sendStart,
   withoutResults,
 } from '../control.ts';
+import type { Manifest } from '../../results/manifest.ts';
 
 const REPEATS_MAX = 100_000;
+
+type RepeatedRun = SearchRun & { readonly terms: Manifest['terms'] };
 
 export interface RepeatedRunRequest extends RunRequest {
   /** Replaces `performRun` in tests. */
@@ -53,9 +56,9 @@ export async function repeatUntilFailure(
   const limit = parseIntegerFlag('--until-failure', count, { min: 1, max: REPEATS_MAX });
   if (flags.dryRun === true) return performRun(request, control);
   sendStart(control, INTERRUPT_MESSAGE);
-  const replay = findMeasuredReplay(flags);
+  const replay = await findMeasuredReplay(flags);
   const repeated = pinSchedule(request);
-  const runs: SearchRun[] = [];
+  const runs: RepeatedRun[] = [];
   const problems: FailureReason[] = [];
   let isOver = false;
   try {
@@ -76,11 +79,15 @@ export async function repeatUntilFailure(
   const isInconclusive = !isOver && 2 * inconclusive > runs.length;
   const outcome = decideOutcome(isInconclusive ? runs : tolerateInconclusiveRuns(runs), [
     ...problems,
-    ...listInterruptFailures(interruptExit(control.signal)),
+    ...(runs.at(-1)?.exit === EXIT.thresholdBroken
+      ? []
+      : listInterruptFailures(interruptExit(control.signal))),
   ]);
   const { exit } = outcome;
   const excused = runs.filter(hasExcusedViolations).length;
-  const fix = replay && exit === EXIT.pass ? assessFix(replay, { passed, excused }) : undefined;
+  const terms = runs.filter((one) => one.exit === EXIT.pass).map((one) => one.terms);
+  const fix =
+    replay && exit === EXIT.pass ? assessFix(replay, { passed, excused }, terms) : undefined;
   const repeats = { limit, runs: runs.length, passed, inconclusive };
   const confirmsFix = fix?.isConfirmed === true;
   const last = await readOptionalRunRecord(runs.at(-1)?.directory ?? undefined);
@@ -106,7 +113,7 @@ function pinSchedule(request: RepeatedRunRequest): RepeatedRunRequest {
 async function performAndSummarize(
   request: RepeatedRunRequest,
   control: ExperimentControl,
-): Promise<SearchRun> {
+): Promise<RepeatedRun> {
   const { perform = performRun } = request;
   const flags = resolveRunFlags(request);
   const { exit, directory } = await perform(request, control);
@@ -114,5 +121,12 @@ async function performAndSummarize(
   const honorsPromise = flags.allowDocumented === true;
   const summary = record && (await summarizeRun(record, { honorsPromise, exit }));
   const subject = record?.manifest?.target ?? flags.target;
-  return { subject, exit, directory, why: summary?.why, excused: summary?.excused };
+  return {
+    subject,
+    exit,
+    directory,
+    why: summary?.why,
+    excused: summary?.excused,
+    terms: record?.manifest?.terms,
+  };
 }

@@ -27,7 +27,7 @@ export interface ProbeRequest {
   readonly deadlineNs: number;
 }
 
-const KEPT_BYTES_MIN = 1024;
+const KEPT_BYTES_MIN = 4;
 
 type Step = readonly [f: string, value: Json, result?: Json];
 

@@ -30,6 +30,10 @@ const VALUES_PER_SECOND_MAX = 5;
 const FAILURES_MAX = 4;
 /** Dense faults fail many probes, so these are more, and further apart. */
 const PROBES = { failuresMax: 8, intervalNs: SECOND / 2 };
+/** A store that keeps a string of this length supports strings. */
+const SHORT_STRING_BYTES = 16;
+/** After a probe with a wrong result, this many writes repeat its test within the history. */
+const CONFIRMING_VALUES = 20;
 /** The keys of probes follow those of the workload and the marker keys. */
 const FIRST_PROBE_KEY = 2_000_000_000;
 
@@ -47,10 +51,28 @@ export interface LargeValuePorts {
   readonly note: (text: string) => void;
 }
 
-/** Returns `workload.largeShare` for a trial of a hunt, or undefined if the trial must not set it. */
+/** A store or client that was written for integers owes nothing to strings, and may even crash on one. */
+export function takesStrings(
+  { hasCustomClients, valueBytesMax }: LargeValueRun['target'],
+  workloads: readonly LargeValueRun['workload'][],
+): boolean {
+  return hasCustomClients !== true || valueBytesMax !== undefined || workloads.some(hasStrings);
+}
+
+function hasStrings({ model, sentAs }: LargeValueRun['workload']): boolean {
+  return (sentAs?.model ?? model) === 'kv';
+}
+
+/**
+ * Returns `workload.largeShare` for a trial of a hunt, or undefined if the trial must not set it.
+ *
+ * @param workloads - all workloads of the hunt
+ */
 export function chooseLargeShare(
   run: LargeValueRun & { readonly clusterKind: { readonly startsNodes: boolean } },
+  workloads: readonly LargeValueRun['workload'][] = [run.workload],
 ): number | undefined {
+  if (!takesStrings(run.target, workloads)) return undefined;
   const isOffered = run.workload.settings?.includes(LARGE_SHARE_SETTING) === true;
   const isPossible = isOffered && findObstacle(run) === undefined;
   return isPossible && run.clusterKind.startsNodes ? HUNT_SHARE : undefined;
@@ -80,7 +102,10 @@ export class LargeValueSender {
   #state: 'unverified' | 'probing' | 'sending' | 'stopped' = 'unverified';
   #failures = 0;
   #probes = 0;
+  /** Describes the last probe if that has failed, because the probe may have crashed the store. */
+  #failedProbe = '';
   #acknowledged = 0;
+  #confirmationsLeft = 0;
   /** The earliest time for the next large value or probe. Up to a second of unused time carries over. */
   #nextNs = -Infinity;
 
@@ -129,7 +154,9 @@ export class LargeValueSender {
   finish(): readonly string[] {
     if (this.#share === 0) return [];
     if (this.#acknowledged === 0 && this.#state !== 'stopped')
-      this.#ports.note(`note: no large value of ${this.#run.workload.name} was acknowledged`);
+      this.#ports.note(
+        `note: no large value of ${this.#run.workload.name} was acknowledged${this.#failedProbe}`,
+      );
     this.#state = 'stopped';
     const list = Array.from(this.#sent, ([key, { short }]) => `${key}=${JSON.stringify(short)}`);
     const counts = `${list.length} sent, ${this.#acknowledged} acknowledged`;
@@ -156,13 +183,18 @@ export class LargeValueSender {
   #enlarge(key: string, invocation: Invocation): boolean {
     if (this.#state !== 'sending' || this.#sent.has(key)) return false;
     const short = findWrittenValue(invocation);
-    if (short === undefined || this.#random.float() >= this.#share) return false;
+    const isConfirming = this.#confirmationsLeft > 0;
+    if (short === undefined || (!isConfirming && this.#random.float() >= this.#share)) return false;
     const nowNs = this.#ports.now();
     if (nowNs < this.#nextNs) return false;
     this.#nextNs = Math.max(this.#nextNs, nowNs - SECOND) + SECOND / VALUES_PER_SECOND_MAX;
     const bytesMax = this.#bytesMax;
     const bytes = this.#random.integer(Math.min(LARGE_VALUE_BYTES.min, bytesMax), bytesMax);
-    this.#sent.set(key, makeLargeValue(short, this.#sent.size + 1, bytes));
+    this.#sent.set(
+      key,
+      makeLargeValue(short, this.#sent.size + 1, isConfirming ? bytesMax : bytes),
+    );
+    this.#confirmationsLeft--;
     if (this.#sent.size === VALUES_MAX) this.#stop(`${VALUES_MAX} are the limit of a run`);
     return true;
   }
@@ -176,34 +208,35 @@ export class LargeValueSender {
 
   async #probe(connect: () => Promise<Client>, deadlineNs: number): Promise<void> {
     this.#state = 'probing';
-    const { workload } = this.#run;
-    const key = `k${FIRST_PROBE_KEY + this.#probes++}`;
-    const request = {
-      workload,
-      key,
-      bytes: this.#bytesMax,
-      hasStrings: this.#hasStrings,
-      deadlineNs,
+    const { target, workload } = this.#run;
+    const probe = (bytes: number): Promise<ProbeResult> => {
+      const key = `k${FIRST_PROBE_KEY + this.#probes++}`;
+      return probeLargeValue(connect, {
+        workload,
+        key,
+        bytes,
+        hasStrings: hasStrings(workload),
+        deadlineNs,
+      });
     };
-    this.#recordProbe(await probeLargeValue(connect, request));
+    const result = await probe(this.#bytesMax);
+    const isDamage =
+      result.type === 'altered' &&
+      (result.keepsStrings ||
+        takesStrings(target, [workload]) ||
+        (await probe(SHORT_STRING_BYTES)).type === 'intact');
+    this.#recordProbe(result, isDamage);
   }
 
-  get #hasStrings(): boolean {
-    const { model, sentAs } = this.#run.workload;
-    return (sentAs?.model ?? model) === 'kv';
-  }
-
-  #recordProbe(result: ProbeResult): void {
+  #recordProbe(result: ProbeResult, isDamage: boolean): void {
     if (this.#state !== 'probing') return;
-    const { hasCustomClients, valueBytesMax } = this.#run.target;
-    // A client that was written for integers owes nothing to strings, unless it has returned part of one.
-    const owesStrings =
-      this.#hasStrings || hasCustomClients !== true || valueBytesMax !== undefined;
-    if (
-      result.type === 'intact' ||
-      (result.type === 'altered' && (owesStrings || result.keepsStrings))
-    ) {
+    this.#failedProbe =
+      result.type === 'intact'
+        ? ''
+        : `: in a test with a string of ${this.#bytesMax} bytes, ${result.why}; valueBytesMax in a target file limits these strings`;
+    if (result.type === 'intact' || isDamage) {
       [this.#state, this.#failures] = ['sending', 0];
+      this.#confirmationsLeft = isDamage ? CONFIRMING_VALUES : 0;
     } else if (++this.#failures < PROBES.failuresMax) {
       this.#state = 'unverified';
       this.#nextNs = this.#ports.now() + PROBES.intervalNs;

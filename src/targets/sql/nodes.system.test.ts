@@ -370,7 +370,7 @@ describe.runIf(await isTestDependencyAvailable('mariadb'))('a Galera cluster of 
     const check = await vi.waitFor(
       () =>
         session.runInSession(GENEROUS_TIMEOUT_NS, async (query) => {
-          const made = await prepareMariadbSession(query, config, {
+          const { isRolledBack: made } = await prepareMariadbSession(query, config, {
             readMode: 'local',
             endpoints: 0,
           });
