@@ -90,7 +90,8 @@ export function buildCustomWorkload(
     model: model?.name ?? name,
     ...(invariants && { check: name, lacksModel: model === undefined }),
     ...(invariants?.withinNs !== undefined && {
-      lateWork: { withinNs: invariants.withinNs, waitNs: invariants.waitNs ?? invariants.withinNs },
+      finalReadPatienceNs: invariants.withinNs,
+      lateWorkWaitNs: invariants.waitNs ?? invariants.withinNs,
     }),
     ...(finalRead !== undefined && !weights.has(finalRead) && { finalFunction: finalRead }),
     functions,

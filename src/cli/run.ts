@@ -32,5 +32,7 @@ export async function runRunCommand(
 export async function runAsChild(given: GivenOptions): Promise<ExitCode> {
   const options = addMaelstromDefaults(addReplayOptions(given) ?? given);
   await enterNamespaces(options, { command: 'run', options }, true);
-  return executeExperiment(options, (control) => performRun({ options }, control));
+  return executeExperiment(options, (control) =>
+    performRun({ options, hooks: { isTrial: true } }, control),
+  );
 }

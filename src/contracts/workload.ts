@@ -160,8 +160,10 @@ export interface Workload {
   readonly lacksModel?: boolean;
   /** The function of the final reads, if the generator never produces it. */
   readonly finalFunction?: string;
-  /** For work that completes after its response: the final reads start after `waitNs`, and repeat until `withinNs`. */
-  readonly lateWork?: { readonly waitNs: number; readonly withinNs: number };
+  /** For how long the final reads may be repeated, if the workload determines that. */
+  readonly finalReadPatienceNs?: number;
+  /** Set if work may complete after its response: the part of that time which precedes the first read. */
+  readonly lateWorkWaitNs?: number;
   /** Whether a target's promise must list the model, because its functions do not show its support. */
   readonly needsListedModel?: boolean;
   /** Whether a counter also decreases, so that a sum does not show which updates it includes. */

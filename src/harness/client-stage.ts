@@ -132,6 +132,11 @@ export class WorkloadStage {
     return this.#loadEndNs;
   }
 
+  /** See `LivenessChecker.findSuspectNode`. The result is outdated soon after the load. */
+  findSuspectNode(lengthNsMin: number): string | undefined {
+    return this.#liveness?.findSuspectNode(lengthNsMin);
+  }
+
   #record(operation: FinishedOperation, isMutation: boolean): void {
     this.#liveness?.record(operation, isMutation);
     this.#ending?.recordOperation(operation, isMutation);
@@ -152,6 +157,7 @@ export class WorkloadStage {
       isRunning: (node) => cluster.processes?.pid(node) !== undefined,
       report,
       hasCrashed,
+      checksEachNode: options.target.hasLeader !== true && options.target.mayRefuseClients !== true,
     });
   }
 

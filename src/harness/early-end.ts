@@ -11,7 +11,7 @@ interface EarlyEndOptions {
   readonly onEnd: (end: EarlyStopReason) => void;
 }
 
-/** Detects the conditions that end the workload early: a violation, a crash, or the disk limit. */
+/** Detects the conditions that end the workload early: a violation, a crash, a stall, or the disk limit. */
 export class EarlyStopMonitor {
   readonly #options: EarlyEndOptions;
   readonly #ended = new AbortController();
@@ -73,6 +73,10 @@ export class EarlyStopMonitor {
 
   stopAtCrash(node: string): void {
     this.#endRun({ type: 'crash', atNs: this.#options.clock.now(), node });
+  }
+
+  stopAtStall(): void {
+    this.#endRun({ type: 'stall', atNs: this.#options.clock.now() });
   }
 
   #endRun(end: EarlyStopReason): void {

@@ -103,8 +103,8 @@ async function readWorkloadKeys(
   const { options, limits, ports, generator, invocations } = stage;
   const { clock, target, workload } = options;
   const readByNs = clock.now() + limits.finalReadsNs;
-  const { waitNs = 0, withinNs = limits.convergenceWaitNs } = workload.lateWork ?? {};
-  const lateNs = clock.now() + withinNs;
+  const { lateWorkWaitNs: waitNs = 0, finalReadPatienceNs = limits.convergenceWaitNs } = workload;
+  const lateNs = clock.now() + finalReadPatienceNs;
   // Late work can also break an invariant that has held, as a second delivery does.
   if (waitNs > 0) await clock.sleep(waitNs, stage.signal);
   const ended = new AbortController();

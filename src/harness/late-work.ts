@@ -1,10 +1,12 @@
 import type { Clock } from '../contracts/clock.ts';
-import type { Generator, Workload } from '../contracts/workload.ts';
+import type { Generator } from '../contracts/workload.ts';
 import { FINAL_READS_EVENT_NAME } from '../results/eventual.ts';
 import { type FinalReadsOptions, readFromEveryNode } from './interpreter/final-reads.ts';
 import type { HistoryRecorder } from './recorder.ts';
 
-interface LateWorkContext extends NonNullable<Workload['lateWork']> {
+interface LateWorkContext {
+  readonly waitNs: number;
+  readonly withinNs: number;
   readonly clock: Clock;
   readonly recorder: HistoryRecorder;
   readonly generator: Generator;

@@ -1,8 +1,9 @@
-import type { FaultRecord, InjectedFault } from '../contracts/fault-record.ts';
+import type { FaultRecord } from '../contracts/fault-record.ts';
 import type { LeasePromise } from '../contracts/target.ts';
 import { SECOND } from '../lib/duration.ts';
 import type { ClusterEvent } from '../results/cluster-log.ts';
 import type { LeaseTerms } from '../results/lease-terms.ts';
+import type { InjectedFault } from '../contracts/evidence.ts';
 
 /** A probe may show an election this late, and a store may need this long to recover from a fault. */
 const MARGIN_NS = SECOND;

@@ -7,12 +7,13 @@ import type { ClusterEvent, ClusterFinding } from '../results/cluster-log.ts';
 import type { NemesisRunner } from './faults/runner.ts';
 import type { ClusterStatusPoller } from './observer.ts';
 import type { FinishedOperation } from './recorder.ts';
+import { NodeServiceTracker, type Refusal } from './node-service.ts';
 
 const CHECK_INTERVAL_NS = 100 * MILLISECOND;
 /** If a check is later than this, Gong itself lacks CPU time, and a probe can time out for that reason. */
 const OWN_DELAY_NS_MAX = 200 * MILLISECOND;
 /** A stall that has lasted this share of the timeout is observed until its end or the timeout. */
-const SUSPECTED_STALL_SHARE = 0.15;
+export const SUSPECTED_STALL_SHARE = 0.15;
 /** At the end of a run, even a stall of this length is observed. It spans two probes of a node. */
 const FINAL_STALL_NS = SECOND / 2;
 /** At the end of a run, the nodes must have been healthy for this long, so that a stall can show. */
@@ -41,6 +42,8 @@ export interface LivenessCheckOptions {
   readonly report: (finding: ClusterFinding) => void;
   /** Whether a node has crashed. A crash outranks a stall, so no stall is then awaited. */
   readonly hasCrashed: () => boolean;
+  /** Whether each node must keep serving its clients, as in a store without a leader. */
+  readonly checksEachNode?: boolean;
 }
 
 /** The reads or the writes of a run, since their last success or the last change of health. */
@@ -54,7 +57,7 @@ interface Stall {
 /**
  * Detects a store that completes no read or no write although enough nodes are healthy: a majority
  * if the target elects a leader, and otherwise all nodes. It also detects a healthy node that lags
- * behind and applies nothing, and a running node that never responds again.
+ * behind and applies nothing, one that ceases to serve its clients, and a running node that never responds again.
  *
  * A node is healthy if it responds to probes and no fault affects it. Time counts only while every
  * active fault leaves the other nodes connected and at full speed, and each change restarts it.
@@ -63,6 +66,10 @@ export class LivenessChecker {
   readonly #options: LivenessCheckOptions;
   /** An operation class is listed after its first success. */
   readonly #stalls = new Map<'read' | 'write', Stall>();
+  readonly #services: ReadonlyMap<'read' | 'write', NodeServiceTracker>;
+  /** Whether all nodes are healthy and no fault is active. */
+  #isCalm = false;
+  readonly #servedNs = { read: 0, write: 0 };
   /** Nodes that lost their data and have not caught up. They may be unable to vote. */
   readonly #recovering = new Set<NodeId>();
   /** The healthy nodes; empty if they are too few. */
@@ -85,15 +92,22 @@ export class LivenessChecker {
 
   constructor(options: LivenessCheckOptions) {
     this.#options = options;
+    const roleOf = (node: NodeId) => options.observer.status(node)?.role;
+    const names = options.checksEachNode === true ? (['read', 'write'] as const) : [];
+    this.#services = new Map(names.map((name) => [name, new NodeServiceTracker(roleOf)]));
   }
 
-  record({ node, completion, invokedNs, completedNs }: FinishedOperation, isWrite: boolean): void {
+  record(operation: FinishedOperation, isWrite: boolean): void {
+    const { node, completion, invokedNs, completedNs } = operation;
     const name = isWrite ? 'write' : 'read';
+    if (this.#isCalm && invokedNs >= this.#situationSinceNs)
+      this.#services.get(name)?.record(operation);
     const stall = this.#stalls.get(name);
     if (isWrite) this.#hasLastWriteFailed = completion.type !== 'ok';
     if (completion.type === 'ok') {
       // An overloaded node may miss every probe, and still serve its clients.
       this.#silent.delete(node);
+      this.#servedNs[name] = completedNs;
       if (isWrite) this.#overloadedUntilNs = 0;
       const current = stall ?? { sinceNs: 0, hasSucceeded: true, failures: new Map() };
       current.hasSucceeded = true;
@@ -144,6 +158,8 @@ export class LivenessChecker {
       ) &&
       clock.now() - this.#situationSinceNs >= FINAL_QUIET_NS &&
       this.#stalls.values().every(({ hasSucceeded }) => hasSucceeded) &&
+      this.#findRefusingNode(({ sinceNs }) => clock.now() - sinceNs >= FINAL_STALL_NS) ===
+        undefined &&
       !this.#isStalledFor(Math.min(FINAL_STALL_NS, timeoutNs));
     // A node that is still starting restarts the time once more.
     await observer.waitUntil(
@@ -153,12 +169,36 @@ export class LivenessChecker {
     );
   }
 
+  /** Describes a node that has been refusing its clients, or applying nothing, for at least this long. */
+  findSuspectNode(lengthNsMin: number): string | undefined {
+    return this.#findLongRefusal(lengthNsMin) ?? this.#findStuckNode(lengthNsMin);
+  }
+
+  #findLongRefusal(lengthNsMin: number): string | undefined {
+    return this.#findRefusingNode(
+      ({ sinceNs, untilNs, isBeyondChance }) => isBeyondChance && untilNs - sinceNs >= lengthNsMin,
+    );
+  }
+
+  #findRefusingNode(isSuch: (refusal: Refusal) => boolean): string | undefined {
+    for (const [name, services] of this.#services) {
+      const refusals = services.listRefusals().filter(({ node }) => this.#healthy.includes(node));
+      // If no node serves, the stall of the whole store applies, which also considers an overload.
+      const servedNs = this.#servedNs[name];
+      const found = refusals.find((one) => 2 * servedNs > one.sinceNs + one.untilNs && isSuch(one));
+      if (found === undefined) continue;
+      return `${found.node} served no ${name} ${describeSpan(found.sinceNs, found.untilNs)}, although other nodes did, it responded to probes and no fault was active: ${found.error}`;
+    }
+    return undefined;
+  }
+
   /** The time in which Gong sent no request and read no response says nothing about the store. */
   #discountOwnDelay(lateNs: number): void {
     if (lateNs <= OWN_DELAY_NS_MAX) return;
     const nowNs = this.#options.clock.now();
     for (const stall of this.#stalls.values())
       stall.sinceNs = Math.min(nowNs, stall.sinceNs + lateNs);
+    for (const services of this.#services.values()) services.discount(lateNs);
     this.#silent.clear();
     this.#stuck.clear();
   }
@@ -224,6 +264,8 @@ export class LivenessChecker {
     const situation = JSON.stringify([this.#healthy, healthy, faults.map(({ fault }) => fault)]);
     if (situation === this.#situation) return;
     this.#situation = situation;
+    this.#isCalm = isExpectedToServe && faults.length === 0;
+    for (const services of this.#services.values()) services.beginPeriod();
     this.#situationSinceNs = clock.now();
     for (const stall of this.#stalls.values()) {
       stall.hasSucceeded = false;
@@ -293,7 +335,7 @@ export class LivenessChecker {
     const atNs = clock.now();
     const sentence =
       found === undefined
-        ? (this.#findStuckNode(timeoutNs) ?? this.#findSilentNode())
+        ? (this.findSuspectNode(timeoutNs) ?? this.#findSilentNode())
         : `no ${found[0]} succeeded ${describeSpan(found[1].sinceNs, atNs)}, although ` +
           `${this.#healthy.join(', ')} were running and no fault affected them`;
     if (sentence === undefined) return;

@@ -136,6 +136,10 @@ export interface RunOptions {
   readonly checksProtocol?: boolean;
   /** How long healthy nodes may complete no read or no write; by default unlimited. */
   readonly progressTimeoutNs?: number | undefined;
+  /** Whether a stall ends the load. No excuse covers a stall, so this is independent of `stopOnViolation`. */
+  readonly stopsAtStall?: boolean;
+  /** Receives a sentence for each check that the run has skipped. */
+  readonly onSkip?: (text: string) => void;
   /** How long to wait for a new leader, and for its first write. See `computeFailoverWaits`. */
   readonly failoverTimeoutNs?: number | undefined;
   /** Absent if no audit follows the final reads. */

@@ -8,7 +8,13 @@ import { unwrapSuppressedError } from '../lib/first-error.ts';
 import { assignRoles, selectServingNodes } from '../lib/roles.ts';
 import { unlessAborted } from '../lib/unless-aborted.ts';
 import { UserError } from '../lib/user-error.ts';
-import type { ClusterEvent, ClusterFinding, EarlyStopReason } from '../results/cluster-log.ts';
+import {
+  type ClusterEvent,
+  type ClusterFinding,
+  type EarlyStopReason,
+  OUTAGE_GATE,
+  type SanityCheckFailure,
+} from '../results/cluster-log.ts';
 import { describePlantedBug, PLANTED_BUG_EVENT_NAME } from '../results/planted-bug.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import { Audit } from './audit.ts';
@@ -44,7 +50,13 @@ import { FINAL_READS_EVENT_NAME } from '../results/eventual.ts';
 import { needsOf } from '../analysis/checks/table.ts';
 import { LEASE_TERMS_EVENT_NAME } from '../results/lease-terms.ts';
 import { LeaseDisturbances } from './lease-terms.ts';
-import { type ClockStep, mentionClockStep } from './liveness-check.ts';
+import { type ClockStep, mentionClockStep, SUSPECTED_STALL_SHARE } from './liveness-check.ts';
+import { SECOND } from '../lib/duration.ts';
+
+/** An interrupted run without a progress timeout assumes this one. */
+const ASSUMED_PROGRESS_TIMEOUT_NS = 20 * SECOND;
+/** A run that fails for another reason reports an outage of this length, or of its progress timeout. */
+const OUTAGE_NS_MAX = 10 * SECOND;
 
 /**
  * Executes one run: starts the cluster, runs clients and faults, heals everything, performs the
@@ -86,6 +98,9 @@ class RunSession {
   readonly #exits: NodeExitTracker;
   readonly #protocol: ProtocolChecker | undefined;
   #hasStalled = false;
+  /** A node that made no progress when the load was interrupted. */
+  #suspectNode: string | undefined;
+  #hasDamagedNode: () => boolean = () => false;
   #attached: AttachedClients | undefined;
   #findVanishedData: (() => string | undefined) | undefined;
   #clients: WorkloadStage | undefined;
@@ -133,6 +148,7 @@ class RunSession {
     const cluster = await this.#startCluster();
     if (cluster !== undefined) {
       const observer = this.#startClusterObserver(cluster);
+      this.#hasDamagedNode = () => cluster.nodes.some((node) => observer.isDamaged(node));
       await this.#waitForStableCluster(cluster, observer);
       await this.#reconfigure(cluster);
       if (this.#options.monitor !== undefined) this.#runInBackground(this.#options.monitor);
@@ -141,6 +157,7 @@ class RunSession {
       await this.#performFinalReads(cluster, observer);
       await this.#performAudit(cluster, observer);
       this.#reportVanishedData();
+      await this.#performFinalWrites(cluster, observer);
       this.#isHistoryComplete = true;
     }
     await this.#enterStage('down');
@@ -164,6 +181,7 @@ class RunSession {
     const gates = isGated
       ? runSanityChecks({ ...input, storedData: this.#storedData, isDiskSpent })
       : undefined;
+    const failures = gates?.failures ?? [];
     return {
       ...session.describeResult(),
       interrupted,
@@ -171,12 +189,30 @@ class RunSession {
       isComplete,
       statistics: this.#snapshot(session),
       faults: this.#clients?.faults() ?? [],
-      gateFailures: gates?.failures ?? [],
+      gateFailures:
+        interrupted || failures.length > 0 ? [...failures, ...this.#checkOutage(session)] : [],
       passedGates: gates?.passed ?? [],
       unexpectedExits: this.#exits.all,
       settledAgain,
       ...this.#describeStopByOther(session),
     };
+  }
+
+  /** The length from which an outage at the end of a run without a result may be a stall. */
+  get #suspectOutageNs(): number {
+    const { signal, progressTimeoutNs: timeoutNs } = this.#options;
+    if (signal.aborted) return SUSPECTED_STALL_SHARE * (timeoutNs ?? ASSUMED_PROGRESS_TIMEOUT_NS);
+    return timeoutNs === undefined ? Infinity : Math.min(timeoutNs, OUTAGE_NS_MAX);
+  }
+
+  /** SAFETY: a search discards the runs without a result, but a store that hangs causes just such runs. */
+  #checkOutage({ outages }: WorkloadSession): readonly SanityCheckFailure[] {
+    const outage = outages.describe(this.#suspectOutageNs) ?? this.#suspectNode;
+    const isExplained =
+      this.#hasStalled || this.#exits.crashedNodes.length > 0 || this.#hasDamagedNode();
+    if (outage === undefined || isExplained) return [];
+    const sentence = `expected the store to serve when the run ended, but ${outage}: check the node logs, and replay the run`;
+    return [{ gate: OUTAGE_GATE, sentence }];
   }
 
   /** SAFETY: a workload that another one's violation has cut short lacks its sanity checks, and must not pass. */
@@ -364,7 +400,10 @@ class RunSession {
       observer,
       workloads: this.#workloads,
       log: (event) => this.#logEvent(event),
-      report: (finding) => this.#report(finding),
+      report: (stall) => {
+        this.#report(stall);
+        if (this.#options.stopsAtStall === true) this.#early.stopAtStall();
+      },
       onStateAtRisk: (nodes, mayResetLater) => this.#protocol?.suspend(nodes, mayResetLater),
       stop: AbortSignal.any([this.#stop, this.#early.signal]),
       hasCrashed: () => this.#exits.crashedNodes.length > 0,
@@ -378,6 +417,8 @@ class RunSession {
       )
       .catch((error: unknown) => this.#failRun(error));
     await this.#clients.run();
+    if (this.#options.signal.aborted)
+      this.#suspectNode = this.#clients.findSuspectNode(this.#suspectOutageNs);
     ended.abort();
     await watching;
     this.#throwIfFailed();
@@ -490,10 +531,7 @@ class RunSession {
       observer,
       patienceNs: Math.max(failover?.writeNs ?? 0, this.#options.progressTimeoutNs ?? 0),
       isDown: (node) => this.#isDown(cluster, node) || observer.isLost(node),
-      hasFailed: () =>
-        this.#hasStalled ||
-        this.#exits.crashedNodes.length > 0 ||
-        this.#findVanishedData?.() !== undefined,
+      hasFailed: () => this.#hasFailed,
       report: (finding) => this.#report(finding),
       signal: this.#stopOrFailure,
     };
@@ -510,6 +548,23 @@ class RunSession {
       );
       recorder.recordNemesisEvent(LEASE_TERMS_EVENT_NAME, terms);
     }
+  }
+
+  async #performFinalWrites(cluster: Cluster, observer: ClusterStatusPoller): Promise<void> {
+    const signal = this.#stopOrFailure;
+    if (this.#hasFailed || this.#early.reason !== undefined || signal.aborted) return;
+    const stage = { cluster, observer, signal, report: (one: ClusterFinding) => this.#report(one) };
+    await awaitAllSettled(this.#workloads.map((one) => one.performFinalWrites(stage)));
+    this.#throwIfFailed();
+  }
+
+  /** Whether the run has a failure that outranks or explains refused operations. */
+  get #hasFailed(): boolean {
+    return (
+      this.#hasStalled ||
+      this.#exits.crashedNodes.length > 0 ||
+      this.#findVanishedData?.() !== undefined
+    );
   }
 
   #reportVanishedData(): void {
@@ -603,7 +658,10 @@ class RunSession {
       this.#files.cluster.append({ time, type: 'fault', ...record });
     }
     for (const [i, one] of this.#workloads.entries())
-      await one.save(results[i] ?? { gateFailures: [], statistics: this.#snapshot(one) }, time);
+      await one.save(
+        results[i] ?? { gateFailures: this.#checkOutage(one), statistics: this.#snapshot(one) },
+        time,
+      );
   }
 }
 

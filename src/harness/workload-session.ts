@@ -36,6 +36,10 @@ import {
   type WorkloadClientsOptions,
 } from './workload-clients.ts';
 import { LateWorkRounds } from './late-work.ts';
+import { isModulePath } from '../lib/module-path.ts';
+import { performFinalWrites } from './final-write-stage.ts';
+import { OutageWatch } from './outage-watch.ts';
+import { UnwrittenKeyTracker } from './unwritten-keys.ts';
 
 export interface WorkloadSessionContext {
   readonly options: RunOptions;
@@ -64,6 +68,7 @@ export function toConnectOptions({ readMode, workload }: RunOptions): ConnectOpt
 /** One workload through all stages of a run: its history, keys, clients and final reads. */
 export class WorkloadSession {
   readonly recorder: HistoryRecorder;
+  readonly outages: OutageWatch;
   #options: RunOptions;
   #limits: RunTimeouts;
   readonly #files: WorkloadFiles;
@@ -72,6 +77,8 @@ export class WorkloadSession {
   /** Undefined unless the workload and the checker support epochs. */
   readonly #epochs: EpochSchedule | undefined;
   readonly #losses: LostWriteProber;
+  /** Undefined without a progress timeout, and for a workload file, whose writes Gong cannot interpret. */
+  readonly #unwritten: UnwrittenKeyTracker | undefined;
   #clients: WorkloadClients | undefined;
   #finalReads: readonly Invocation[] = [];
   #finalReadsTookNs = 0;
@@ -87,12 +94,20 @@ export class WorkloadSession {
     this.#options = options;
     this.#limits = { ...DEFAULT_RUN_TIMEOUTS, ...options.limits };
     this.#files = files;
+    const findLastHealNs = (): number =>
+      faults().reduce((ns, { healedNs }) => Math.max(ns, healedNs ?? Infinity), 0);
+    const isUnderFault = (): boolean => findLastHealNs() === Infinity;
+    this.outages = new OutageWatch(findLastHealNs);
+    const hasFinalWrites = options.progressTimeoutNs !== undefined && !isModulePath(workload.name);
+    this.#unwritten = hasFinalWrites ? new UnwrittenKeyTracker(workload, load) : undefined;
     this.recorder = new HistoryRecorder({
       clock,
       sink: files.history,
       onFinished: (operation) => {
         // The clients may finish the key, so the prober must know the operation first.
         this.#losses.trackFinishedOperation(operation);
+        this.#unwritten?.record(operation, isUnderFault);
+        this.outages.record(operation, workload.mutations.includes(operation.invocation.f));
         if (!isEpochReader(operation.process)) this.#clients?.recordFinishedOperation(operation);
       },
     });
@@ -156,9 +171,8 @@ export class WorkloadSession {
   }
 
   async performFinalReads(stage: SharedFinalReadOptions): Promise<void> {
-    const { clock, workload, workloads } = this.#options;
+    const { clock } = this.#options;
     const beganNs = clock.now();
-    const subject = workloads === undefined ? '' : `in the workload ${workload.name}, `;
     this.#finalAnswers = await performFinalReads({
       ...stage,
       options: this.#options,
@@ -170,14 +184,51 @@ export class WorkloadSession {
       invocations: this.#finalReads,
       firstProcess: this.#clients?.firstUnusedProcess ?? 0,
       needsLeader: this.#doAllReadsNeedLeader,
-      report: (finding) => stage.report({ ...finding, sentence: subject + finding.sentence }),
+      report: (finding) => stage.report({ ...finding, sentence: this.#subject + finding.sentence }),
     });
     this.#finalReadsTookNs = clock.now() - beganNs;
   }
 
+  async performFinalWrites(
+    stage: Pick<SharedFinalReadOptions, 'cluster' | 'observer' | 'report' | 'signal'>,
+  ): Promise<void> {
+    const { clock, target, onSkip, progressTimeoutNs: timeoutNs = 0 } = this.#options;
+    const recorder = new HistoryRecorder({
+      clock,
+      sink: { append() {} },
+      onFinished: (operation) => this.outages.record(operation, true),
+    });
+    const keys = this.#unwritten?.sample() ?? [];
+    if (keys.length === 0) return;
+    this.#files.log.appendEntry(`final writes: ${keys.map(({ name }) => name).join(' ')}`);
+    const problem = await performFinalWrites(keys, {
+      ...stage,
+      ports: { ...this.#createPorts(stage.cluster), recorder },
+      hasCostlyClients: target.hasCostlyClients === true,
+      timeoutNs,
+    });
+    if (problem === undefined) return;
+    const sentence = this.#subject + problem.text;
+    if (problem.type === 'skipped') return onSkip?.(sentence);
+    stage.report({
+      check: 'no-progress',
+      severity: 'stall',
+      atNs: clock.now(),
+      sentence,
+      statuses: [],
+    });
+  }
+
+  /** The start of a sentence that concerns only this workload. */
+  get #subject(): string {
+    const { workload, workloads } = this.#options;
+    return workloads === undefined ? '' : `in the workload ${workload.name}, `;
+  }
+
   describeForAudit(cluster: Cluster): AuditedWorkload {
     const { audit, judge, clock, workload } = this.#options;
-    const context = { clock, recorder: this.recorder, generator: this.#keys.generator };
+    const { lateWorkWaitNs: waitNs, finalReadPatienceNs: withinNs = 0 } = workload;
+    const context = { clock, withinNs, recorder: this.recorder, generator: this.#keys.generator };
     return {
       ...this.#createPorts(cluster),
       losses: this.#losses,
@@ -186,7 +237,7 @@ export class WorkloadSession {
       needsLeader: this.#doAllReadsNeedLeader,
       convergeNs: this.#limits.convergeNs,
       hasWeakReads: audit?.hasWeakReads === true,
-      lateWork: workload.lateWork && new LateWorkRounds({ ...context, ...workload.lateWork }),
+      lateWork: waitNs === undefined ? undefined : new LateWorkRounds({ ...context, waitNs }),
       hasViolation: () => judge.violation !== undefined,
     };
   }

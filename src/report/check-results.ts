@@ -12,6 +12,7 @@ import { describeUntestedFailover } from './text/faults.ts';
 import { describeEarlyStop } from './text/run-details.ts';
 import { describeThreshold, listThresholdResults } from './thresholds.ts';
 import { viewVerdict } from './verdicts/index.ts';
+import { describeLingeringDamage } from './lingering-damage.ts';
 
 /** Only this many crashes show their log lines, because a crash loop would fill the screen. */
 const CRASHES_WITH_LOGS_MAX = 5;
@@ -41,6 +42,11 @@ export function exitCodeOfResults(results: readonly CheckResult[]): ExitCode {
   return worstExit(results.map(({ exit }) => exit));
 }
 
+/** Neither an interruption nor an undecided history may hide a stall, which causes both. */
+export function hasStalled({ findings }: Pick<RunResults, 'findings'>): boolean {
+  return findings.some(({ severity }) => severity === 'stall');
+}
+
 /** The exit code of a violation precedes all others, so any other code shows that an excuse applied. */
 function wereViolationsExcused({ outcome }: RunResults): boolean {
   const { expectations, anomalies = [], exit } = outcome ?? {};
@@ -50,14 +56,11 @@ function wereViolationsExcused({ outcome }: RunResults): boolean {
 
 /** SAFETY: the verdict decides the exit code, so that no view can turn a violation into a pass. */
 function listHistoryResults(run: RunResults, excuses: boolean): readonly SuiteResult[] {
-  const { verdict, findings } = run;
+  const { verdict } = run;
   if (verdict === undefined) return [];
   const view = viewVerdict(verdict);
-  // No budget can decide a history whose final reads the store has refused.
-  const isExplainedByStall =
-    verdict.unknown[0]?.reason === 'final-reads' &&
-    findings.some(({ severity }) => severity === 'stall');
-  const exit = isExplainedByStall ? EXIT.pass : exitCodeOfVerdict(verdict, { excuses });
+  const own = exitCodeOfVerdict(verdict, { excuses });
+  const exit = own !== EXIT.violation && hasStalled(run) ? EXIT.pass : own;
   const status = exit === EXIT.violation ? 'failed' : 'undecided';
   // The entries of `--expect` have their own annotations.
   const isKnown = run.outcome?.expectations?.excuses === true;
@@ -185,14 +188,19 @@ function toWarning(line: string, title?: string): SuiteResult {
   return { status: 'warning', sentence: line, line, title };
 }
 
-function listWarnings({ outcome, faults, audit }: RunResults): readonly SuiteResult[] {
+function listWarnings(run: RunResults): readonly SuiteResult[] {
+  const { outcome, faults, audit } = run;
   const { silentNodes = [], endedEarly: end, interrupted = false, exit } = outcome ?? {};
   const lines = [
     silentNodes.length > 0 ? `final reads got no response from ${silentNodes.join(', ')}` : [],
     describeUntestedFailover(faults) ?? [],
     (audit?.omitted ?? []).map((omission) => `audit: ${describeAuditOmission(omission)}`),
   ].flat();
-  const warnings = lines.map((line) => toWarning(line));
+  const notes = [...(outcome?.notes ?? []), ...describeLingeringDamage(faults)];
+  const warnings = [
+    ...lines.map((line) => toWarning(line)),
+    ...notes.map((line, i) => ({ ...toWarning(line), name: `note (${i + 1})` })),
+  ];
   if (end)
     warnings.push(
       toWarning(describeEarlyStop(end), end.type === 'disk' ? 'Ended early' : undefined),
@@ -200,7 +208,14 @@ function listWarnings({ outcome, faults, audit }: RunResults): readonly SuiteRes
   if (!interrupted) return warnings;
   const interruption = toWarning('the run was interrupted', 'Interrupted');
   const code = exit === EXIT.terminated ? EXIT.terminated : EXIT.interrupted;
-  return [...warnings, { ...interruption, exit: code, message: 'the run did not finish' }];
+  return [
+    ...warnings,
+    {
+      ...interruption,
+      exit: hasStalled(run) ? EXIT.pass : code,
+      message: 'the run did not finish',
+    },
+  ];
 }
 
 function describeCompletion(

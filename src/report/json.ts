@@ -22,6 +22,7 @@ import { listThresholdResults } from './thresholds.ts';
 import { markVacuousVerdictUnknown } from '../results/nothing-proved.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 import { viewVerdict } from './verdicts/index.ts';
+import { describeLingeringDamage } from './lingering-damage.ts';
 
 /**
  * The schema version of the `--json` documents. It changes when a field is removed or changes its
@@ -171,7 +172,11 @@ export function buildRunJson(facts: RunResults, identity: RunIdentifyingFields):
     unexpectedExits: exits,
     clusterFindings: facts.findings,
     errors: outcome?.errors ?? [],
-    notes: [...(outcome?.notes ?? []), describeUntestedFailover(faults) ?? []].flat(),
+    notes: [
+      ...(outcome?.notes ?? []),
+      describeUntestedFailover(faults) ?? [],
+      describeLingeringDamage(faults),
+    ].flat(),
     expectations: outcome?.expectations ?? null,
     anomalies: outcome?.anomalies ?? null,
     diagnoses: outcome?.diagnoses ?? null,

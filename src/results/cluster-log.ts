@@ -34,6 +34,9 @@ export interface SanityCheckFailure {
   readonly sentence: string;
 }
 
+/** Fails if a run ends without a result while the store is not serving, although no fault is active. */
+export const OUTAGE_GATE = 'serving-at-end';
+
 /** A role and term that two consecutive probes of one process reported. */
 export interface ConfirmedStatus {
   readonly node: string;
@@ -87,6 +90,7 @@ export type EarlyStopReason = {
       };
     }
   | { readonly type: 'crash'; readonly node: string }
+  | { readonly type: 'stall' }
   | { readonly type: 'disk'; readonly usedBytes: number; readonly maxBytes: number }
 );
 
@@ -96,7 +100,7 @@ export interface RunOutcome {
   readonly exit: number;
   readonly interrupted: boolean;
   readonly errors: readonly HarnessErrorRecord[];
-  /** The failures of the live checker. Absent in older runs. */
+  /** The skipped checks, and the failures of the live checker. Absent in older runs. */
   readonly notes?: readonly string[];
   /** The gates that passed. Each failed gate has its own event. */
   readonly gatesKept: readonly string[];

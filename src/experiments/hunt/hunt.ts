@@ -34,9 +34,11 @@ import {
   hasExcusedViolations,
   listInterruptFailures,
   makeInfraFailureReason,
+  provedNothingReason,
 } from '../outcome/outcome.ts';
 import { judgeRepeat, kindToReproduce, type Recurrence } from '../outcome/recurrence.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
+import { findFinalOutage } from '../outcome/outage.ts';
 
 /** No trial starts with less time than this for its faults. */
 const TRIAL_LENGTH_NS_MIN = 3 * SECOND;
@@ -105,7 +107,11 @@ class Hunt {
   readonly #budgetSpent = new AbortController();
   readonly #firstResult = Promise.withResolvers<void>();
   readonly #queue = new KeyedSerialQueue();
-  readonly #counts = { passed: 0, failed: 0, inconclusive: 0 };
+  readonly #counts: { -readonly [Name in keyof TrialCounts]: TrialCounts[Name] } = {
+    passed: 0,
+    failed: 0,
+    inconclusive: 0,
+  };
   #contendedPasses = 0;
   readonly #passed = new PassedTrials();
   /** The first trial of each finding. */
@@ -115,6 +121,10 @@ class Hunt {
   readonly #evidence: HuntEvidence;
   #directory: string | undefined;
   #lastProblem: EndedTrial | undefined;
+  /** The last trial without a result that has ended while the store was not serving. */
+  #outage:
+    | { readonly number: number; readonly why: string; readonly directory: string | undefined }
+    | undefined;
   #warning: string | null = null;
   #startupNs = TRIAL_STARTUP_NS;
   #startupFailures = 0;
@@ -150,12 +160,15 @@ class Hunt {
     const searchNs = this.#elapsedNs();
     const findings = await this.#shrinkFindings();
     // An interruption after a finding only shortens the shrinking.
-    const interruptions = findings.length > 0 ? [] : listInterruptFailures(interruptExit(signal));
+    const doubts =
+      findings.length > 0
+        ? []
+        : (this.#listOutageReasons() ?? listInterruptFailures(interruptExit(signal)));
     const decide = () =>
       decideHuntOutcome(
         this.#counts,
         this.#runs,
-        [...this.#evidence.problems, ...interruptions],
+        [...this.#evidence.problems, ...doubts],
         this.#contendedPasses,
       );
     const lastProblem = await this.#reportLastProblem(
@@ -184,6 +197,13 @@ class Hunt {
     return { result, directory: this.#directory };
   }
 
+  #listOutageReasons(): HuntResult['reasons'] | undefined {
+    if (this.#outage === undefined) return undefined;
+    const { number, directory } = this.#outage;
+    const reason = provedNothingReason(`the store was not serving at the end of trial ${number}`);
+    return [{ ...reason, ...(directory !== undefined && { directory }) }];
+  }
+
   #elapsedNs(): number {
     return Math.round((performance.now() - this.#startMs) * 1e6);
   }
@@ -192,7 +212,9 @@ class Hunt {
   #enforceBudget(): void {
     const { passed, failed, inconclusive } = this.#counts;
     const overrunNs = this.#elapsedNs() - this.#request.budgetNs;
-    const graceNs = Math.max(GRACE.leastNs, GRACE.startups * this.#startupNs);
+    // The final reads and the audit each wait for late work.
+    const waitsNs = 2 * (this.#request.space.base.workload.lateWorkWaitNs ?? 0);
+    const graceNs = Math.max(GRACE.leastNs, GRACE.startups * this.#startupNs) + waitsNs;
     if (overrunNs >= 0) this.#budgetSpent.abort();
     if (passed + failed + inconclusive > 0 && overrunNs >= graceNs) this.#searchEnded.abort();
   }
@@ -213,9 +235,12 @@ class Hunt {
       const trial = this.#source.drawTrial(leftNs);
       const number = this.#started + 1;
       const { result, directory } = await this.#run(trial, signal);
-      const isCutShort = signal.aborted && classifyRunExit(result.exit) !== 'failed';
+      const type = classifyRunExit(result.exit);
       const ended = { number, trial, result, newStates: 0, elapsedNs: this.#elapsedNs() };
-      await this.#queue.run('record', () => this.#record(ended, isCutShort));
+      const isCutShort = signal.aborted && type !== 'failed' && type !== 'passed';
+      await this.#queue.run('record', () =>
+        isCutShort ? this.#recordInterruption(ended) : this.#record(ended),
+      );
       this.#firstResult.resolve();
       if (this.#lastProblem?.number !== number)
         await rm(directory, { recursive: true, force: true });
@@ -250,23 +275,55 @@ class Hunt {
     return { result: isTransient ? { ...result, exit: EXIT.infrastructure } : result, directory };
   }
 
+  async #recordInterruption(ended: EndedTrial): Promise<void> {
+    const { trial, result } = ended;
+    this.#passed.recordInterruption(trial);
+    this.#counts.interrupted = (this.#counts.interrupted ?? 0) + 1;
+    const directory = await this.#keepIfNotable(ended);
+    const isDecided = result.workloads.every(
+      ({ record }) => typeof record.verdict?.valid === 'boolean',
+    );
+    const why =
+      findFinalOutage(result.record) ??
+      `its history ${isDecided && result.record !== undefined ? 'has no finding' : 'is undecided'}`;
+    if (hasExcusedViolations(result))
+      this.#runs.push({
+        subject: describeTrialLoad(trial),
+        exit: EXIT.pass,
+        excused: result.excused,
+        directory,
+      });
+    if (directory !== undefined) await this.#saveProgress();
+    this.#log({ ...ended, result: { ...result, exit: EXIT.interrupted, why } }, directory);
+  }
+
+  /** Saves a trial without a new finding if it has excused violations, or has ended in an outage. */
+  async #keepIfNotable({ number, trial, result }: EndedTrial): Promise<string | undefined> {
+    const { record } = result;
+    const why = classifyRunExit(result.exit) === 'failed' ? undefined : findFinalOutage(record);
+    if (record === undefined || (why === undefined && !hasExcusedViolations(result)))
+      return undefined;
+    const isCause = why !== undefined && this.#failures.size === 0;
+    const directory = await this.#evidence.saveTrial(trial, record, isCause);
+    if (why !== undefined) this.#outage = { number, why, directory };
+    return directory;
+  }
+
   /** Saves a trial before it is printed, so that a kill loses nothing that the user has seen. */
-  async #record(ended: EndedTrial, isCutShort: boolean): Promise<void> {
+  async #record(ended: EndedTrial): Promise<void> {
     const { keepGoing, observer } = this.#request;
     const { number, trial, result } = ended;
-    const { exit, why, excused, record } = result;
+    const { exit, why, excused } = result;
     const isFailed = classifyRunExit(exit) === 'failed';
     const known = Array.from(this.#failures.values(), (one) => one.result.exit);
     // A parallel trial that fails after the first finding counts only if it is worse.
     const isLate = isFailed && !keepGoing && known.includes(worstExit([...known, exit]));
-    const isCounted = !isCutShort && !isLate;
-    if (isCutShort) this.#passed.recordInterruption(trial);
+    const isCounted = !isLate;
     if (!isCounted && !hasExcusedViolations(result)) return;
     if (isFailed && !keepGoing) this.#searchEnded.abort();
     const newStates = isCounted ? this.#source.learn(trial, result) : 0;
     const found = isFailed && isCounted ? await this.#saveNewFinding(ended) : undefined;
-    const isKept = found === undefined && record !== undefined && hasExcusedViolations(result);
-    const directory = isKept ? await this.#evidence.saveTrial(trial, record, false) : found;
+    const directory = found ?? (await this.#keepIfNotable(ended));
     const subject = describeTrialLoad(trial);
     this.#runs.push({ subject, exit: isCounted ? exit : EXIT.pass, why, excused, directory });
     if (directory !== undefined) await this.#saveProgress();
@@ -296,13 +353,9 @@ class Hunt {
     await markUnfinished(this.#directory, 'hunt', soFar, replays);
   }
 
-  #count(ended: EndedTrial, directory: string | undefined): void {
+  #log(ended: EndedTrial, directory: string | undefined): void {
     const { number, trial, result, newStates } = ended;
-    const { observer } = this.#request;
     const type = classifyRunExit(result.exit);
-    const warning = result.record?.findings.find(({ severity }) => severity === 'warning');
-    this.#warning ??= warning === undefined ? null : describeClusterFinding(warning);
-    this.#counts[type === 'aborted' ? 'inconclusive' : type]++;
     const scenarios = judgeScenarios(trial, result.record);
     const loads = listTrialLoads(trial, result);
     this.#trialLog.push({
@@ -320,7 +373,16 @@ class Hunt {
       newStates,
       directory,
     });
-    observer.trialEnded(ended, this.#counts);
+    this.#request.observer.trialEnded(ended, this.#counts);
+  }
+
+  #count(ended: EndedTrial, directory: string | undefined): void {
+    const { result } = ended;
+    const type = classifyRunExit(result.exit);
+    const warning = result.record?.findings.find(({ severity }) => severity === 'warning');
+    this.#warning ??= warning === undefined ? null : describeClusterFinding(warning);
+    this.#counts[type === 'aborted' ? 'inconclusive' : type]++;
+    this.#log(ended, directory);
     if (type === 'passed') return this.#recordPass(ended);
     if (type === 'failed') return;
     this.#lastProblem = ended;
@@ -427,6 +489,9 @@ class Hunt {
 
   /** @param isCause - whether the problem decides the exit code. Its run is then saved */
   async #reportLastProblem(isCause: boolean): Promise<HuntResult['lastProblem']> {
+    const isAborted = classifyRunExit(this.#lastProblem?.result.exit ?? EXIT.pass) === 'aborted';
+    if (this.#outage !== undefined && !isAborted)
+      return { why: this.#outage.why, directory: this.#outage.directory ?? null };
     if (this.#lastProblem === undefined) return null;
     const { number, trial, result } = this.#lastProblem;
     const { record, why = exitCodeName(result.exit) } = result;

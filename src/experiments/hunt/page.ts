@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { formatDuration } from '../../lib/duration.ts';
-import { worstExit } from '../../lib/exit-codes.ts';
+import { EXIT, worstExit } from '../../lib/exit-codes.ts';
 import { formatSettings } from '../../report/command-line.ts';
 import { escapedHtml, type SafeHtml } from '../../report/html/html.ts';
 import {
@@ -131,7 +131,10 @@ export function buildHuntGrid(current: StoredHunt, earlier: readonly StoredHunt[
     const own = hunt.result.trialLog.flatMap((trial) =>
       listLoads(trial).flatMap((one) => (one.load === load ? { ...trial, ...one } : [])),
     );
-    const exit = worstExit(own.map((trial) => trial.exit));
+    // An interrupted trial has no result, and must not cover those of the others.
+    const exit = worstExit(
+      own.map((trial) => trial.exit).filter((one) => one !== EXIT.interrupted),
+    );
     const worst = own.find((trial) => trial.exit === exit);
     if (worst === undefined) return undefined;
     const files = [HUNT_PAGE_FILE, HUNT_FILE].map((name) => path.join(hunt.directory, name));

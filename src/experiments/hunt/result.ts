@@ -18,6 +18,8 @@ export interface TrialCounts {
   readonly failed: number;
   /** The trials that proved nothing, reached no verdict or had an infrastructure error. */
   readonly inconclusive: number;
+  /** The trials that the budget, a signal or the finding of another trial has ended. Absent without any. */
+  readonly interrupted?: number;
 }
 
 export interface HuntFinding {
@@ -71,7 +73,7 @@ export interface LoggedTrial {
   /** The number of injected faults of each kind. */
   readonly faults: Readonly<Record<string, number>>;
   readonly newStates: number;
-  /** The run directory, if the trial has a new finding or excused violations. */
+  /** The run directory, if the trial has a new finding or excused violations, or has ended in an outage. */
   readonly directory?: string | undefined;
 }
 

@@ -191,9 +191,12 @@ function formatSummary(result: HuntResult, stream: OutputStream, itemsMax: numbe
   return wrap(lines);
 }
 
-function headlineWithoutFinding({ exit, excused }: HuntResult): string {
+function headlineWithoutFinding({ exit, excused, reasons }: HuntResult): string {
   if (exit === EXIT.pass)
     return excused.length > 0 ? 'ONLY EXCUSED VIOLATIONS FOUND' : 'NOTHING FOUND';
+  // Only the reason for an outage names a run.
+  if (exit === EXIT.provedNothing && reasons[0]?.directory !== undefined)
+    return `PROVED NOTHING  ${reasons[0].text}`;
   if (exit === EXIT.provedNothing) return 'PROVED NOTHING  most trials were inconclusive';
   return `HUNT ENDED EARLY  ${exitCodeName(exit)}`;
 }

@@ -40,9 +40,15 @@ export function describeHuntOutcome({ findings, exit, excused }: HuntResult): st
   return exit === EXIT.provedNothing ? 'proved nothing' : 'ended early';
 }
 
-export function describeTrialCounts({ passed, failed, inconclusive }: TrialCounts): string {
-  const total = plural(passed + failed + inconclusive, 'trial');
-  return `${total} (${passed} passed, ${failed} failed, ${inconclusive} inconclusive)`;
+export function describeTrialCounts({
+  passed,
+  failed,
+  inconclusive,
+  interrupted = 0,
+}: TrialCounts): string {
+  const total = plural(passed + failed + inconclusive + interrupted, 'trial');
+  const rest = interrupted === 0 ? '' : `, ${interrupted} interrupted`;
+  return `${total} (${passed} passed, ${failed} failed, ${inconclusive} inconclusive${rest})`;
 }
 
 export function describeReproduction(reproduction: Reproduction): string {

@@ -16,6 +16,7 @@ import { alignForConvergence } from '../run/convergence-flags.ts';
 import { listWorkloadNames } from '../run/options.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
 import type { TrialFault } from './schedules.ts';
+import { uncoverStall } from '../outcome/outage.ts';
 
 /** A history that needs longer is skipped, because further trials are worth more. */
 const TRIAL_CHECKER_BUDGET = '15s,2GiB';
@@ -121,7 +122,8 @@ export async function runTrial(
     const exit = isVerdict ? EXIT.bug : recorded;
     return { exit, finding: undefined, why: describeMistake(run), record, workloads: [], seconds };
   }
-  const summary = await summarizeRun(record, { honorsPromise, exit: recorded });
+  const summarized = await summarizeRun(record, { honorsPromise, exit: recorded });
+  const summary = { ...summarized, exit: uncoverStall(summarized.exit, record) };
   const { target = '', workload = '' } = record.manifest ?? {};
   const failures = await nameFailures(record, summary, { target, workload, honorsPromise });
   const { finding, sentence } = failures[0] ?? {};

@@ -58,6 +58,8 @@ export interface LoggedRun {
   readonly recurrence?: Recurrence;
   /** A finding of another kind than the one that the repeat tried to reproduce. */
   readonly otherFinding?: NamedFailure;
+  /** Whether a signal or an error ended the run while the store was not serving. */
+  readonly hasOutage?: boolean;
   readonly plantedBug?: string;
   readonly plantedIn?: 'client' | 'node' | 'simulator';
   /** For a self-test: true if `--expect` excused all of its violations. */

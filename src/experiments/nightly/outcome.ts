@@ -1,6 +1,6 @@
 import { listDecidingRuns } from './findings.ts';
 import type { LoggedRun } from './log.ts';
-import { toKnownExitCode } from '../../lib/exit-codes.ts';
+import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import {
   type RunOutcome,
   decideOutcome,
@@ -18,8 +18,23 @@ export function decideNightlyOutcome(
   runs: readonly LoggedRun[],
   problems: readonly FailureReason[],
 ): OverallOutcome {
-  const outcomes = listDecidingRuns(runs).map(toRunOutcome);
+  // Beside an established stall, a possible one must not turn the exit code into 5.
+  const stallExit = findStallExit(runs) ?? null;
+  const outcomes = listDecidingRuns(runs).map((run) =>
+    toRunOutcome(run.hasOutage === true ? { ...run, exit: stallExit } : run),
+  );
   return decideOutcome(outcomes, [...abandonedTargetReasons(runs), ...problems]);
+}
+
+/** Returns the exit code of an established or possible stall, which that of a signal would hide. */
+export function findStallExit(runs: readonly LoggedRun[]): ExitCode | undefined {
+  if (
+    listDecidingRuns(runs).some(
+      ({ exit, finding }) => exit === EXIT.thresholdBroken && finding !== undefined,
+    )
+  )
+    return EXIT.thresholdBroken;
+  return runs.some(({ hasOutage }) => hasOutage === true) ? EXIT.provedNothing : undefined;
 }
 
 export function abandonedTargetReasons(runs: readonly LoggedRun[]): readonly FailureReason[] {

@@ -15,6 +15,8 @@ import {
 import { judgeRepeat, kindToReproduce } from '../outcome/recurrence.ts';
 import { type RunExitAndAnomalies, summarizeRun } from '../outcome/summarize-run.ts';
 import { type ChildRunResult, describeFirstError } from '../run/child-run.ts';
+import { findFinalOutage, uncoverStall } from '../outcome/outage.ts';
+import { isRetryableExit } from '../outcome/outcome.ts';
 
 export interface RunIntent {
   readonly cell: Combination;
@@ -35,7 +37,10 @@ export async function assessRun(
 ): Promise<RunExitAndAnomalies & { readonly failures: readonly NamedFailure[] }> {
   const subject = { target, workload: String(options['workload']), honorsPromise: false };
   const stored = record && (await summarizeRun(record, subject));
-  const exit = worstExit([stored?.exit ?? EXIT.pass, toKnownExitCode(reported)]);
+  const exit = uncoverStall(
+    worstExit([stored?.exit ?? EXIT.pass, toKnownExitCode(reported)]),
+    record,
+  );
   const summary = { anomalies: [], ...stored, exit };
   return { ...summary, failures: await nameFailures(record, summary, subject) };
 }
@@ -65,11 +70,14 @@ export async function readRunLogFields(
     };
   }
   const program = record?.manifest?.program;
+  // A retry or a resumed nightly run would replace this run, in which the store may have hung.
+  const outage = isRetryableExit(exit) ? findFinalOutage(record) : undefined;
   return {
     ...(failures[0] ??
       (exit !== EXIT.pass && { sentence: describeFirstError(run) ?? why ?? undefined })),
     kind: kindToReproduce(failures),
     exit: exit === toKnownExitCode(run.exit) ? run.exit : exit,
+    ...(outage !== undefined && { exit: EXIT.provedNothing, sentence: outage, hasOutage: true }),
     ...(program && { program: { target: cell.target, ...program } }),
     ...(record && { ...kept, ...(await readCoverage(record)) }),
     ...(excused.length > 0 && { excused }),

@@ -13,7 +13,7 @@ import {
 } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import { NightlyScheduler, type SchedulerOptions } from './scheduler.ts';
-import { decideNightlyOutcome } from './outcome.ts';
+import { decideNightlyOutcome, findStallExit } from './outcome.ts';
 import { type NightlyResult, summarizeNightlyRun } from './result.ts';
 import { removeOldResults } from './remove-old.ts';
 import { createChildJobRunner, type JobRunner } from './run-job.ts';
@@ -123,6 +123,7 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
   const repeats = await night.listReproductionCommands();
   const { fatalWriteError: abortReason } = night;
   const signalExit = interruptExit(signal);
+  const { interruptedDirectory: directory } = night;
   const result = summarizeNightlyRun(log, {
     mark,
     shard,
@@ -133,7 +134,9 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
       ...(abortReason === undefined
         ? []
         : [makeInfraFailureReason(`the nightly run stopped early: ${abortReason}`)]),
-      ...listInterruptFailures(signalExit),
+      ...listInterruptFailures(signalExit && (findStallExit(night.runs) ?? signalExit)).map(
+        (reason) => ({ ...reason, ...(directory !== undefined && { directory }) }),
+      ),
     ],
     repeats,
     superseded: night.superseded,

@@ -53,6 +53,8 @@ export interface SchedulerOptions {
 export class NightlyScheduler {
   /** The passed runs and self-tests whose target or settings changed before a resume. */
   readonly superseded: ReadonlySet<LoggedRun>;
+  /** The run that a signal has ended. The log omits it, so that a resumed nightly run repeats it. */
+  interruptedDirectory: string | undefined;
   /** Failures from before a target changed. They count, but not against the budget. */
   readonly #carriedOver: ReadonlySet<LoggedRun>;
   readonly #options: SchedulerOptions;
@@ -268,8 +270,12 @@ export class NightlyScheduler {
     const { facts, seconds, writeError, notes = [] } = await runJob(job, signal);
     for (const note of notes) report(`${note}\n`);
     const { exit, finding = facts.otherFinding?.finding, excused, directory } = facts;
-    // An interrupted run that has found a violation or a crash still counts.
-    if (signal.aborted && INTERRUPTED_EXIT_CODES.has(toKnownExitCode(exit))) return undefined;
+    // An interrupted run that has a finding, or has ended in an outage, still counts.
+    if (signal.aborted && INTERRUPTED_EXIT_CODES.has(toKnownExitCode(exit))) {
+      this.interruptedDirectory = directory;
+      report(`  interrupted without a finding${directory === undefined ? '' : `: ${directory}`}\n`);
+      return undefined;
+    }
     const digest = buildOf?.(cell);
     const run: LoggedRun = {
       type: 'run',

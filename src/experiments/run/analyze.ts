@@ -199,11 +199,21 @@ async function saveMeasurements(
   for (const failure of gateFailures) log.append({ time: clock.now(), type: 'gate', ...failure });
 }
 
-function checkerBudget({ config }: RecordedRun, { control }: RunContext): IsolationBudget {
+function checkerBudget({ config }: RecordedRun, { control, hooks }: RunContext): IsolationBudget {
+  const signal = hooks.isTrial === true ? delayAbort(control.signal) : control.signal;
   const [{ timeNs, memoryBytes }, isInterrupted] = [config.budget, control.signal.aborted];
   return {
     budgetNs: isInterrupted ? Math.min(timeNs, INTERRUPTED_CHECK_BUDGET_NS) : timeNs,
     memoryBytesMax: memoryBytes,
-    signal: isInterrupted ? undefined : control.signal,
+    signal: isInterrupted ? undefined : signal,
   };
+}
+
+/** An interruption during the check leaves a trial as much time as one before it. */
+function delayAbort(signal: AbortSignal): AbortSignal {
+  const delayed = new AbortController();
+  const start = (): void =>
+    void setTimeout(() => delayed.abort(), INTERRUPTED_CHECK_BUDGET_NS / 1e6).unref();
+  signal.addEventListener('abort', start, { once: true });
+  return delayed.signal;
 }

@@ -198,7 +198,7 @@ export async function readRunConfig(
       }),
       // These workloads read every key at the end, and a longer run has more keys.
       ...((needsOf(workload).spansKeys ?? needsOf(workload).hasInvariants) && {
-        finalReadsNs: 30 * SECOND + durationNs / 2 + (workload.lateWork?.withinNs ?? 0),
+        finalReadsNs: 30 * SECOND + durationNs / 2 + (workload.finalReadPatienceNs ?? 0),
       }),
       ...readConvergenceLimits(flags, system, durationNs),
     },

@@ -32,6 +32,7 @@ import { isMissingProgramError, recordVersions } from './tested-program.ts';
 import { describeFaults, describeServerSettings } from './text.ts';
 import { allowPartitionsOfTwoNodes } from './usable-faults.ts';
 import type { RunProgressDisplay, RunStage } from './view.ts';
+import { formatDuration } from '../../lib/duration.ts';
 
 /** Extension points for acceptance scenarios and for commands that perform several runs. */
 export interface RunHooks {
@@ -41,6 +42,8 @@ export interface RunHooks {
   /** A task that runs alongside the clients. The clients stop when it finishes. */
   readonly beside?: (cluster: Cluster, signal: AbortSignal, config: RunConfig) => Promise<void>;
   readonly seeksOverlap?: boolean;
+  /** Whether the run belongs to a hunt or a nightly run. It then stops at a stall, and is always checked. */
+  readonly isTrial?: boolean;
   /** Makes the run one half of a simultaneous pair. See `RunOptions.loadController`. */
   readonly loadController?: LoadController;
   /** If true, the summary is not printed, because the caller reports several runs together. */
@@ -105,7 +108,7 @@ interface RunCheckers {
  */
 export async function recordRun(context: RunContext): Promise<RecordedRun> {
   const { config, paths, control, clock } = context;
-  const notes = [config.workload.omission ?? []].flat();
+  const notes = [config.workload.omission ?? [], describeShortWait(config.workload) ?? []].flat();
   const run: Recording = { config, exits: [], findings: [], errors: [], notes };
   const { errors, exits } = run;
   await using checkers = new AsyncDisposableStack();
@@ -166,6 +169,12 @@ export async function recordRun(context: RunContext): Promise<RecordedRun> {
   };
 }
 
+function describeShortWait(workload: RunConfig['workload']): string | undefined {
+  const { lateWorkWaitNs: waitNs, finalReadPatienceNs } = workload;
+  if (waitNs === undefined || waitNs === finalReadPatienceNs) return undefined;
+  return `finalRead.wait ends the reads of a key once its invariants hold, so work that breaks them after ${formatDuration(waitNs)} may go unnoticed`;
+}
+
 function appendToLog(paths: RunPaths, lines: readonly string[]): void {
   if (lines.length === 0) return;
   try {
@@ -218,11 +227,11 @@ async function executeOnCluster(
       ? new GrowthForecast({ config, history: paths.history, directories, note })
       : undefined;
   const watch = RunQuotaWatch.create(config, paths.root, () => cluster);
-  const noteLargeValues = (text: string): void => {
+  const recordNote = (text: string): void => {
     run.notes.push(text);
     note(text);
   };
-  const ports = { seed: config.seed, now: () => clock.now(), note: noteLargeValues };
+  const ports = { seed: config.seed, now: () => clock.now(), note: recordNote };
   const largeValues = (config.workloads ?? [config]).map((one) => new LargeValueSender(one, ports));
   // Each of several workloads wraps the common target itself.
   const addLargeValues = (plain: Target): Target =>
@@ -246,6 +255,8 @@ async function executeOnCluster(
           await healCheck?.probeNodes(healed);
       },
       seeksOverlap: hooks.seeksOverlap,
+      stopsAtStall: flags.stopOnViolation === true || hooks.isTrial === true,
+      onSkip: (text) => recordNote(`note: ${text}`),
       loadController: hooks.loadController,
       paths,
       clock,

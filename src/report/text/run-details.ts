@@ -22,6 +22,8 @@ export function describeEarlyStop(end: EarlyStopReason): string {
       return `stopped at ${at}, at the first violation (--stop-on-violation)`;
     case 'crash':
       return `stopped at ${at}, at the crash of ${end.node}`;
+    case 'stall':
+      return `stopped at ${at}, because the store made no progress`;
     case 'disk':
       return (
         `stopped at ${at}: ${formatMebibytes(end.usedBytes)} of ${formatMebibytes(end.maxBytes)} ` +

@@ -24,6 +24,7 @@ import { describeFailurePlace, describeStorageUsage } from './storage.ts';
 import { selectSuite } from '../check-result.ts';
 import { listCheckResults } from '../check-results.ts';
 import { explainRunDiagnosis, viewVerdict } from '../verdicts/index.ts';
+import { describeLingeringDamage } from '../lingering-damage.ts';
 
 const LISTED_ITEMS_MAX = 3;
 const CRASH_LOG_LINES_MAX = 8;
@@ -39,6 +40,7 @@ export function summarizeMeasurements(run: RunResults): readonly SummaryLine[] {
     ),
     ...(outcome?.endedEarly?.type === 'disk' ? [describeEarlyStop(outcome.endedEarly)] : []),
     ...exits.filter((exit) => !hasCrashed(exit)).map(describeNodeExit),
+    ...describeLingeringDamage(faults),
     ...(outcome?.silentNodes.length
       ? [`final reads got no response from ${outcome.silentNodes.join(', ')}`]
       : []),
