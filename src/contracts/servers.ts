@@ -8,8 +8,21 @@ export interface ServerDefinition {
   readonly nodes?: number;
   /** The target's settings without its name, such as `{ fsync: 'never' }`. `--set` takes precedence. */
   readonly set?: Readonly<Record<string, string>>;
-  /** For a SQL server: a script that runs once, before the first instance starts. */
-  readonly init?: string;
+  /** A SQL script or a command, which runs once before the first instance starts. */
+  readonly init?: string | ServerCommand;
+  /** True if an instance may exit while this server or its link is disturbed. Gong then restarts the instance. */
+  readonly exitOnOutage?: boolean;
+}
+
+/**
+ * A command such as a migration tool. `{url}`, `{host}` and `{port}` in `args` and `env` stand for the
+ * server, and the variable `DATABASE_URL` defaults to `{url}`.
+ */
+export interface ServerCommand {
+  readonly command: string;
+  readonly args?: readonly string[];
+  readonly cwd?: string;
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 /** The address of a server for one instance. Gong can disturb the link behind it. */
@@ -41,6 +54,7 @@ export interface UsedServer {
   readonly nodes: readonly NodeId[];
   /** Whether the server keeps its acknowledged writes in a kill, with the settings of this run. */
   readonly survivesKill: boolean;
+  readonly exitOnOutage: boolean;
 }
 
 /** The servers of a service. In a cluster, their nodes follow the instances. */
@@ -53,11 +67,20 @@ export interface UsedServers {
    * @throws UserError if a server does not start in time, or rejects its script
    */
   prepare(cluster: StartedServers, signal: AbortSignal | undefined): Promise<void>;
+  /** Waits until the instance serves or exits. The wait is bounded, because the instance may need its peers. */
+  awaitFirstInstance(
+    node: NodeId,
+    cluster: StartedServers,
+    signal: AbortSignal | undefined,
+  ): Promise<void>;
+  isServing(role: string, cluster: Pick<StartedServers, 'url'>): Promise<boolean>;
 }
 
 export interface StartedServers {
   url(node: NodeId): string;
   isRunning(node: NodeId): boolean;
+  /** Rejects unless the command exits with 0 before `signal` aborts. Its output goes to `logs/<name>.log`. */
+  runCommand(name: string, command: ServerCommand, signal: AbortSignal): Promise<void>;
 }
 
 export function listServerNodes(servers: UsedServers | undefined): readonly NodeId[] {

@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import type { UpgradeVersionPair } from '../../contracts/machine.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import { listServerNodes, type UsedServers } from '../../contracts/servers.ts';
+import { listServerNodes, type StartedServers, type UsedServers } from '../../contracts/servers.ts';
 import type { LaunchableTarget, LaunchSpec, NodeAddresses } from '../../contracts/target.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
@@ -24,6 +24,7 @@ import {
 } from './ports.ts';
 import { HOST } from './protocol.ts';
 import { createLocalFileControl } from './node-files.ts';
+import { runToEnd } from './run-to-end.ts';
 
 export interface LocalClusterOptions {
   readonly target: LaunchableTarget;
@@ -146,16 +147,30 @@ export async function launchClusterAt(
 /** If a server exits, the instances do not start, and the harness reports the exit. */
 async function startNodes(
   cluster: LocalCluster,
-  { servers, signal }: LocalClusterOptions,
+  { servers, signal, logDir, storage }: LocalClusterOptions,
 ): Promise<void> {
   const { processes } = cluster;
   const first = listServerNodes(servers);
   const isRunning = (node: NodeId): boolean => processes.pid(node) !== undefined;
   await Promise.all(first.map((node) => processes.start(node)));
-  await servers?.prepare({ url: (node) => cluster.url(node), isRunning }, signal);
+  const started: StartedServers = {
+    url: (node) => cluster.url(node),
+    isRunning,
+    runCommand: (name, command, stop) => runToEnd(name, command, logDir, stop),
+  };
+  await servers?.prepare(started, signal);
   if (signal?.aborted === true || !first.every(isRunning)) return;
   const others = cluster.nodes.filter((node) => !first.includes(node));
-  await Promise.all(others.map((node) => processes.start(node)));
+  // Instances that start together would race to create their tables. One that must crash cannot go first.
+  const alone =
+    others.length > 1
+      ? servers && others.find((node) => node !== storage?.firstStart?.node)
+      : undefined;
+  if (alone !== undefined) {
+    await processes.start(alone);
+    await servers?.awaitFirstInstance(alone, started, signal);
+  }
+  await Promise.all(others.filter((node) => node !== alone).map((node) => processes.start(node)));
 }
 
 function buildLaunchSpecs(

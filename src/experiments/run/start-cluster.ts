@@ -15,6 +15,7 @@ import { UserError } from '../../lib/user-error.ts';
 import type { LaunchContext } from './cluster-kinds/kind.ts';
 import { refuseDataLoss } from './data-loss.ts';
 import type { RunConfig } from './options.ts';
+import { withInstanceRestarts } from '../../clusters/service/instance-restarter.ts';
 
 export interface StartClusterOptions extends Omit<LaunchContext, 'faults' | 'uses'> {
   readonly config: RunConfig;
@@ -33,13 +34,15 @@ export async function startCluster(options: StartClusterOptions): Promise<Cluste
   const absorbing = [...new Set(faults)].filter((one) => one.absorbExit !== undefined);
   // A custom fault may cut links.
   if (absorbing.length > 0) uses.add('links');
-  const launched = await clusterKind.launch({ ...options, faults, uses });
+  const parts = { target, clock, signal };
+  const started = await clusterKind.launch({ ...options, faults, uses });
+  const launched =
+    faults.length === 0 ? started : withInstanceRestarts(started, { ...parts, print });
   const proxiesClients =
     clusterKind.serviceRoles?.includes(CLIENTS_ROLE) !== true &&
     plan.some((one) => disturbsClients(nemeses, one));
   const linked = await withRoleLinks(launched, assignRoles(target.roles, launched), proxiesClients);
   const baseCluster = absorbing.length === 0 ? linked : withoutAbsorbedExits(linked, absorbing);
-  const parts = { target, clock, signal };
   const cluster = clusterKind.startsNodes
     ? withRestarts(withAdminOperations(withDataCorruption(baseCluster, parts), parts), parts)
     : baseCluster;

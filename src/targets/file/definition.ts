@@ -75,6 +75,8 @@ const TYPE_PREDICATES_BY_NAME = {
   'list of setting names': (value) =>
     Array.isArray(value) && (value.length === 0 || isStringList(value)),
   'list of arguments': isArgumentList,
+  'path, or { command, args }': (value) =>
+    isNonEmptyString(value) || (isRecord(value) && value['command'] !== undefined),
   'object of strings': isStringRecord,
   'object of functions': (value) => isRecord(value) && Object.values(value).every(isFunction),
 } satisfies Record<string, (value: unknown) => boolean>;
@@ -228,7 +230,8 @@ const SERVER_PROPERTIES: Record<keyof ServerDefinition, keyof typeof TYPE_PREDIC
   target: 'string',
   nodes: 'positive integer',
   set: 'object of strings',
-  init: 'string',
+  init: 'path, or { command, args }',
+  exitOnOutage: 'boolean',
 };
 
 /** The name of a server is also that of its role, its node, its log and its settings. */
@@ -247,6 +250,8 @@ function validateServers(file: string, { uses = {}, roles }: TargetDefinition): 
     if (!isRecord(server) || server['target'] === undefined)
       throw invalidPropertyError(file, member, "must be an object such as { target: 'postgres' }");
     validateMembers(file, member, server, SERVER_PROPERTIES);
+    if (isRecord(server['init']))
+      validateMembers(file, `${member}.init`, server['init'], CLIENT_PROPERTIES);
   }
 }
 

@@ -37,7 +37,7 @@ export async function loadDriverTarget(
   };
   const probeByDriver: Target['probe'] = async (url, timeoutNs, isStrict) => {
     // An open port proves nothing about the service behind it.
-    if (!functions.includes('status'))
+    if (!functions.includes('status') || attached === undefined)
       return isStrict === true ? undefined : probeByConnecting(url, timeoutNs);
     const { pool, options } = getAttached();
     const connection = getOrCreate(statusConnections, url, () => pool.connect(url, options));
@@ -56,7 +56,8 @@ export async function loadDriverTarget(
     hasCustomClients: true,
     hasCostlyClients: concurrency === 1,
     async probe(...args) {
-      getAttached();
+      // The first instance of a service is probed before the drivers can start.
+      if (attached !== undefined) getAttached();
       return nodes.probe === undefined ? probeByDriver(...args) : nodes.probe(...args);
     },
     attach(context) {

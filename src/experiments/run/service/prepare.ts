@@ -2,14 +2,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { StartedServers } from '../../../contracts/servers.ts';
 import type { Target } from '../../../contracts/target.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../../lib/duration.ts';
-import { usageError } from '../../../lib/failure-message.ts';
-import { errorMessage } from '../../../lib/text.ts';
-import { unlessAborted } from '../../../lib/unless-aborted.ts';
+import type { NodeId } from '../../../contracts/names.ts';
+import { defined } from '../../../lib/assert.ts';
 import { UserError } from '../../../lib/user-error.ts';
 import type { Server } from './servers.ts';
 
 const START_TIMEOUT_NS = 60 * SECOND;
-const SCRIPT_TIMEOUT_NS = 300 * SECOND;
+/** `startNsMax` replaces this time, up to `START_TIMEOUT_NS`. */
+const FIRST_INSTANCE_NS = 10 * SECOND;
 const PROBE_TIMEOUT_NS = SECOND;
 const PROBE_INTERVAL_MS = 50;
 
@@ -30,23 +30,27 @@ export async function prepareServer(
     if (performance.now() > endMs) throw notStartedError(server, limitNs, failure);
     await sleep(PROBE_INTERVAL_MS);
   }
-  const { script } = server;
-  if (script === undefined) return;
-  try {
-    const running = target.asServer?.runScript?.(urls[0] ?? '', script.text, SCRIPT_TIMEOUT_NS);
-    await unlessAborted(Promise.resolve(running), signal);
-  } catch (cause) {
-    throw usageError({
-      code: 'GONG-E961',
-      what: `the server ${server.role} rejects ${script.file}`,
-      why: errorMessage(cause),
-      fix: 'correct the script; it runs without superuser privileges, and must not contain commands of a client such as psql',
-      cause,
-    });
+  const access = defined(target.asServer, `${target.name} is no server`);
+  await server.init?.({ url: urls[0] ?? '', access, cluster, signal });
+}
+
+/** Implements `UsedServers.awaitFirstInstance`. */
+export async function awaitFirstInstance(
+  service: Target,
+  node: NodeId,
+  cluster: StartedServers,
+  signal: AbortSignal = new AbortController().signal,
+): Promise<void> {
+  const limitNs = Math.min(service.startNsMax ?? FIRST_INSTANCE_NS, START_TIMEOUT_NS);
+  const endMs = performance.now() + limitNs / MILLISECOND;
+  while (performance.now() < endMs && cluster.isRunning(node) && !signal.aborted) {
+    const status = await service.probe(cluster.url(node), PROBE_TIMEOUT_NS);
+    if (status !== undefined && !('failure' in status)) return;
+    await sleep(PROBE_INTERVAL_MS);
   }
 }
 
-async function findWhyNotServing(
+export async function findWhyNotServing(
   target: Target,
   urls: readonly string[],
 ): Promise<string | undefined> {

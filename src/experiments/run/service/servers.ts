@@ -1,5 +1,4 @@
 /** The servers that a target file `uses`: built-in targets under the names of their roles. */
-import path from 'node:path';
 import { wasFaultInjected } from '../../../analysis/anomalies/excuses.ts';
 import { listEffects } from '../../../contracts/fault-effects.ts';
 import { type NodeId, nodeId } from '../../../contracts/names.ts';
@@ -8,36 +7,29 @@ import type { LaunchRequest, LaunchSpec, Target } from '../../../contracts/targe
 import { buildAddressFields } from '../../../clusters/launch-request.ts';
 import { defined } from '../../../lib/assert.ts';
 import { usageError } from '../../../lib/failure-message.ts';
-import { errorMessage } from '../../../lib/text.ts';
-import { readTextFile } from '../../../results/text-file.ts';
 import type { UnparsedSettingValues } from '../../../targets/define-settings.ts';
 import { invalidPropertyError } from '../../../targets/file/definition.ts';
-import { requireExistingPath } from '../../../targets/file/launch-paths.ts';
 import { TARGETS } from '../../../targets/index.ts';
 import { findInCatalog, splitVersion, whyNotFetchable } from '../../../targets/install/catalog.ts';
+import { loadInit, type ServerInit } from './init.ts';
 
 const NODES_MAX = 9;
-
-interface InitScript {
-  readonly file: string;
-  readonly text: string;
-}
 
 /** One entry of `uses`. Its target sees only its own nodes, under the names n1 … nN. */
 export class Server {
   readonly role: string;
   readonly nodes: readonly NodeId[];
-  readonly script: InitScript | undefined;
+  readonly init: ServerInit | undefined;
   readonly #definition: ServerDefinition;
   readonly #target: Target;
 
-  constructor(role: string, definition: ServerDefinition, target: Target, script?: InitScript) {
+  constructor(role: string, definition: ServerDefinition, target: Target, init?: ServerInit) {
     const { nodes = 1 } = definition;
     this.role = role;
     this.nodes = Array.from({ length: nodes }, (_, i) =>
       nodeId(nodes === 1 ? role : `${role}-${i + 1}`),
     );
-    this.script = script;
+    this.init = init;
     this.#definition = definition;
     this.#target = target;
   }
@@ -82,7 +74,8 @@ export class Server {
         (faults === undefined ||
           wasFaultInjected(faults, [{ kind: 'kill', shape: 'all', effects }])),
     );
-    return { role, target: this.#definition.target, nodes, survivesKill: !losesWrites };
+    const { target: name, exitOnOutage = false } = this.#definition;
+    return { role, target: name, nodes, survivesKill: !losesWrites, exitOnOutage };
   }
 
   /** @param target - the result of `configure` */
@@ -166,13 +159,7 @@ export function loadServers(
     if (why !== undefined) throw invalid('target', `names an unusable version: ${why}`);
     if ((definition.nodes ?? 1) > NODES_MAX) throw invalid('nodes', `exceeds ${NODES_MAX}`);
     if (definition.init === undefined) return new Server(role, definition, target);
-    if (target.asServer?.runScript === undefined) throw invalid('init', 'needs a SQL server');
-    const folders = { workingDir: process.cwd(), folder: path.dirname(path.resolve(file)) };
-    const script = requireExistingPath(`uses.${role}.init`, definition.init, folders);
-    try {
-      return new Server(role, definition, target, { file: script, text: readTextFile(script) });
-    } catch (error) {
-      throw invalid('init', `cannot be read: ${errorMessage(error)}`);
-    }
+    const init = loadInit(file, role, definition.init, target.asServer?.runScript !== undefined);
+    return new Server(role, definition, target, init);
   });
 }

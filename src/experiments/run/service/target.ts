@@ -5,7 +5,7 @@ import { defined } from '../../../lib/assert.ts';
 import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
 import { INSTANCE_ROLE } from '../../../lib/roles.ts';
 import type { UnparsedSettingValues } from '../../../targets/define-settings.ts';
-import { prepareServer } from './prepare.ts';
+import { awaitFirstInstance, findWhyNotServing, prepareServer } from './prepare.ts';
 import type { Server } from './servers.ts';
 
 /**
@@ -55,6 +55,19 @@ export function makeServiceTarget(
     ],
     servers: {
       list: servers.map((one) => one.describe(runSettings)),
+      awaitFirstInstance: (...start) => awaitFirstInstance(service, ...start),
+      async isServing(role, cluster) {
+        const [{ nodes }, target] = defined(
+          [...targets].find(([one]) => one.role === role),
+          `${role} is no server`,
+        );
+        return (
+          (await findWhyNotServing(
+            target,
+            nodes.map((node) => cluster.url(node)),
+          )) === undefined
+        );
+      },
       async prepare(cluster, signal) {
         await awaitAllSettled(
           Array.from(targets, ([one, target]) => prepareServer(one, target, cluster, signal)),
