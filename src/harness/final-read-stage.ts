@@ -89,6 +89,10 @@ export async function performFinalReads(
     const { keys, error } = losses.unreadKeys.describe();
     reportRefusal(` of ${keys}`, refusedNs, error);
   }
+  if (losses.unreadKeys.hasWaivedKeys)
+    options.onSkip?.(
+      `the final reads of ${options.workload.name} ran out of time, and skipped some older keys`,
+    );
   // A node may have served only the repeated reads.
   return answers.map((one) =>
     one.ok === 0 && losses.servingNodes.has(one.node) ? { ...one, ok: 1 } : one,

@@ -9,7 +9,7 @@ import type { ClientDependencies } from './interpreter/ports.ts';
 import type { ClusterStatusPoller } from './observer.ts';
 import type { UnwrittenKey } from './unwritten-keys.ts';
 
-const WRITERS = { usual: 4, costly: 1 };
+const WRITERS = { default: 4, costly: 1 };
 const ATTEMPTS_PER_NODE_MIN = 2;
 const ROUND_PAUSE_NS = SECOND / 10;
 
@@ -60,7 +60,7 @@ export async function performFinalWrites(
       }
     }
   };
-  const writers = WRITERS[options.hasCostlyClients ? 'costly' : 'usual'];
+  const writers = WRITERS[options.hasCostlyClients ? 'costly' : 'default'];
   let obstacle = await findObstacle(options);
   if (obstacle === undefined) await awaitAllSettled(Array.from({ length: writers }, write));
   const [error] = blocked.values();

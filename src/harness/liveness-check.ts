@@ -291,7 +291,8 @@ export class LivenessChecker {
   #updateSilentNodes(): void {
     const { observer, clock, faults, isRunning } = this.#options;
     // A removed member may rightly stop responding.
-    const isQuiet = faults.startedFaults.length === 0 && faults.membershipChangedNs === -Infinity;
+    const isQuiet =
+      faults.startedFaults.length === 0 && observer.knowsVotersSince(faults.membershipChangedNs);
     for (const node of observer.voters) {
       const isSilent = isQuiet && isRunning(node) && observer.status(node) === undefined;
       if (!isSilent || observer.isDamaged(node)) this.#silent.delete(node);

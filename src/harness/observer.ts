@@ -250,6 +250,12 @@ export class ClusterStatusPoller {
     return this.#membersRequestedNs;
   }
 
+  /** Whether a leader has reported a complete and committed membership since this time. */
+  knowsVotersSince(ns: number): boolean {
+    const { outgoing = [], isCommitted = true } = this.#members ?? {};
+    return this.#membersRequestedNs >= ns && outgoing.length === 0 && isCommitted;
+  }
+
   /** Whether the node has responded to its latest probe, and that probe was sent at or after this time. */
   hasRespondedSince(node: NodeId, sentNs: number): boolean {
     const { probedNs = -Infinity, status } = this.#latest.get(node) ?? {};

@@ -74,7 +74,11 @@ export class ProtocolChecker {
     return { [Symbol.dispose]: () => change(-1) };
   }
 
-  observe({ node, sentNs, receivedNs, status, pids: [pid, pidAfter] }: ProbeSample): void {
+  /** @param isVoterSince - whether a membership from after this time lists the node as a voter */
+  observe(
+    { node, sentNs, receivedNs, status, pids: [pid, pidAfter] }: ProbeSample,
+    isVoterSince: (ns: number) => boolean = () => false,
+  ): void {
     const { role, term, id: member = node } = status ?? {};
     this.#termMax = Math.max(this.#termMax, term ?? 0);
     const isSuspended = (this.#suspended.get(node) ?? 0) > 0;
@@ -89,6 +93,9 @@ export class ProtocolChecker {
     this.#previous.set(node, { node, role, term, process, fromNs: sentNs, untilNs: receivedNs });
     if (before?.process !== process || before.role !== role || before.term !== term) return;
     const seen = { node, role, term, fromNs: before.fromNs, untilNs: receivedNs };
+    // A node that leads a later term as a voter has not been removed.
+    const led = term > this.#uncheckedTermMax ? this.#leaders.get(term)?.seen : undefined;
+    if (led?.node === node && isVoterSince(led.untilNs)) this.#mayReset.delete(node);
     if (!this.#mayReset.has(node)) this.#checkTerm(member, seen);
     if (role === 'leader') this.#checkLeader(member, seen);
   }

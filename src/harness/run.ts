@@ -326,7 +326,7 @@ class RunSession {
     const { clock, target, isMeasuring } = this.#options;
     const { membership, spares = [] } = cluster;
     const addLogSize = makeLogSizeAnnotator(this.#options.paths);
-    const observer = new ClusterStatusPoller({
+    const observer: ClusterStatusPoller = new ClusterStatusPoller({
       clock,
       nodes: cluster.nodes,
       first: cluster.nodes.filter((node) => !spares.includes(node)),
@@ -339,7 +339,11 @@ class RunSession {
       record: (event) => this.#logEvent(addLogSize(event)),
       pidOf: (node) => cluster.processes?.pid(node),
       damageOf: (node) => cluster.damage?.stateOf(node),
-      onProbe: (sample) => this.#protocol?.observe(sample),
+      onProbe: (sample) =>
+        this.#protocol?.observe(
+          sample,
+          (ns) => observer.knowsVotersSince(ns) && observer.voters.includes(sample.node),
+        ),
     });
     this.#runInBackground((signal) => observer.run(signal));
     return observer;

@@ -31,6 +31,8 @@ interface UnreadKey {
 export class UnreadKeyTracker {
   /** Whether a driver hung or exited during a final read. An unread key then proves no stall. */
   hasDriverFailed = false;
+  /** Whether sampled keys got no final read, because the others took all the time. */
+  hasWaivedKeys = false;
   readonly #workload: Workload;
   readonly #load: WorkloadOptions;
   readonly #structure: 'queue' | 'lock' | undefined;
@@ -91,7 +93,8 @@ export class UnreadKeyTracker {
   /** Takes the keys out of a sample of old keys, unless a read of them has already failed. */
   waiveUnsent(reads: readonly Invocation[]): void {
     for (const key of reads.flatMap(listKeys)) {
-      if (this.#unread.get(key)?.error === undefined) this.#unread.delete(key);
+      if (this.#unread.get(key)?.error === undefined && this.#unread.delete(key))
+        this.hasWaivedKeys = true;
     }
   }
 

@@ -3,7 +3,7 @@ import { defineWorkload } from 'gong';
 
 export const workload = defineWorkload({
   operations: { enqueue: ({ operations }) => ({ id: operations.length }) },
-  finalRead: { f: 'done', within: '10s' },
+  finalRead: { f: 'done', within: '10s', wait: '0s' },
   invariants: {
     'every acknowledged job runs at least once'({ operations, final }) {
       for (const { input, outcome } of operations)

@@ -1,7 +1,7 @@
 /** Restarts the instances of a service that an outage of their servers has ended, as a supervisor would. */
 import type { Cluster, ProcessControl, UnexpectedExit } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import type { UsedServer, UsedServers } from '../../contracts/servers.ts';
+import { listServerNodes, type UsedServer, type UsedServers } from '../../contracts/servers.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { KeyedSerialQueue } from '../../lib/serial-queue.ts';
 import { errorMessage } from '../../lib/text.ts';
@@ -101,7 +101,14 @@ class InstanceRestarter {
         this.#queue.run(node, async () => {
           const state = this.#stateOf(node);
           state.pause?.[Symbol.dispose]();
-          state.pause = this.#hold([node]);
+          const pause = (state.pause = this.#hold([node]));
+          // The requests of a paused instance time out, so that it cannot tell its pause from an outage.
+          if (this.#outages.serverOf(node) === undefined)
+            pause.use(
+              this.#outages.begin(
+                listServerNodes(this.#context.servers).map((to) => ({ from: node, to })),
+              ),
+            );
           await processes
             .pause(node)
             .catch((error: unknown) => state.awaitsRestart || Promise.reject(error));
@@ -145,7 +152,7 @@ class InstanceRestarter {
   }
 
   /** For a server, the outage lasts beyond the disposal, until the server serves again. */
-  #hold(nodes: readonly NodeId[]): Disposable {
+  #hold(nodes: readonly NodeId[]): DisposableStack {
     const held = new DisposableStack();
     for (const node of nodes) {
       this.#stateOf(node).holds++;

@@ -26,14 +26,14 @@ export class ServerOutages {
 
   /** Begins the outages that a fault of these links causes. A link within a server affects all instances. */
   begin(links: readonly Link[]): Disposable {
-    const begun = links
+    const started = links
       .flatMap(({ from, to }) => [[from, to] as const, [to, from] as const])
       .flatMap(([end, other]): Outage[] => {
         const server = this.serverOf(end);
         const instance = this.serverOf(other) === server ? undefined : other;
         return server === undefined ? [] : [{ server, instance, endNs: Infinity }];
       });
-    for (const outage of begun) this.#outages.add(outage);
+    for (const outage of started) this.#outages.add(outage);
     const end = (outage: Outage): void => {
       for (const old of this.#outages) {
         const isSame = old.server === outage.server && old.instance === outage.instance;
@@ -41,7 +41,7 @@ export class ServerOutages {
       }
       outage.endNs = this.#clock.now();
     };
-    return { [Symbol.dispose]: () => begun.splice(0).forEach(end) };
+    return { [Symbol.dispose]: () => started.splice(0).forEach(end) };
   }
 
   /** Begins the outages that a fault of these nodes causes. */

@@ -72,7 +72,7 @@ test('the index of the manual links to every page', () => {
 
 const GENERATED = ['commands', 'errors', 'tables'].map((name) => `docs/reference/${name}.md`);
 const GUIDE_BYTES_MAX = 12_000;
-const MANUAL_WORDS_MAX = 45_000;
+const MANUAL_WORDS_MAX = 50_000;
 
 const handWritten = listManualPages().filter((page) => !GENERATED.includes(page));
 

@@ -42,7 +42,7 @@ export async function startCluster(options: StartClusterOptions): Promise<Cluste
     clusterKind.serviceRoles?.includes(CLIENTS_ROLE) !== true &&
     plan.some((one) => disturbsClients(nemeses, one));
   const linked = await withRoleLinks(launched, assignRoles(target.roles, launched), proxiesClients);
-  const baseCluster = absorbing.length === 0 ? linked : withoutAbsorbedExits(linked, absorbing);
+  const baseCluster = absorbing.length === 0 ? linked : withExplainedExits(linked, absorbing);
   const cluster = clusterKind.startsNodes
     ? withRestarts(withAdminOperations(withDataCorruption(baseCluster, parts), parts), parts)
     : baseCluster;
@@ -71,11 +71,16 @@ function disturbsClients(nemeses: RunConfig['nemeses'], { kind, shape }: Planned
   return effects?.includes('disturbs-clients') === true;
 }
 
-function withoutAbsorbedExits(cluster: Cluster, nemeses: readonly Nemesis[]): Cluster {
+function withExplainedExits(cluster: Cluster, nemeses: readonly Nemesis[]): Cluster {
   return extendCluster(cluster, {
     onUnexpectedExit: (listener) =>
       cluster.onUnexpectedExit((exit) => {
-        if (!nemeses.some((one) => one.absorbExit?.(exit.node))) listener(exit);
+        // Gong already restarts an instance whose exit an outage explains.
+        const cause =
+          exit.explainedBy === undefined
+            ? nemeses.find((one) => one.absorbExit?.(exit.node))
+            : undefined;
+        listener(cause === undefined ? exit : { ...exit, explainedBy: `the fault ${cause.kind}` });
       }),
   });
 }

@@ -425,7 +425,7 @@ export const RUN_OPTIONS = {
   stopOnViolation: {
     affects: 'limits',
     notIn: ['hunt', 'stale'],
-    help: 'stop the run at the first violation or crash (default with --defect)',
+    help: 'stop the run at the first violation, crash or stall (default with --defect)',
     negatedHelp: 'continue after a violation, even with --defect',
   },
   untilFailure: {
@@ -442,7 +442,7 @@ export const RUN_OPTIONS = {
   progressTimeout: {
     value: '<time>',
     affects: 'checks',
-    help: 'exit with 3 if no read or no write succeeds for this long although a majority is healthy',
+    help: 'exit with 3 if a healthy store, node or key serves no read or no write for this long',
   },
   failoverTimeout: {
     value: '<time>',
