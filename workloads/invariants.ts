@@ -20,10 +20,11 @@ export function evaluateInvariant(
   // A failed `console.assert` only calls `console.warn`, also if a file has imported the function.
   const { warn } = console;
   let logged: InvariantViolation | undefined;
+  // oxlint-disable-next-line no-console -- replaced only during the synchronous call
   console.warn = (...parts: unknown[]) => {
     if (typeof parts[0] !== 'string' || !parts[0].startsWith('Assertion failed'))
       return warn(...parts);
-    const words = parts.map((one) => (typeof one === 'object' ? JSON.stringify(one) : one));
+    const words = parts.map((one) => (typeof one === 'string' ? one : JSON.stringify(one)));
     logged ??= { message: words.join(' '), error: new Error('console.assert') };
   };
   try {
@@ -33,7 +34,7 @@ export function evaluateInvariant(
     if (!isFailedAssertion(error)) throw error;
     return { message: describeAssertion(error), error };
   } finally {
-    console.warn = warn;
+    Object.assign(console, { warn });
   }
   if (logged !== undefined) return logged;
   if ([result].flat(Infinity).includes(false)) return { message: 'the invariant returned false' };

@@ -77,3 +77,16 @@ test('a disk fault explains a fatal log line only on its victim and only around 
     { text: 'PANIC: later' },
   ]);
 });
+
+test('damage explains fatal lines until the node is intact again', async () => {
+  const { watch, log, clock } = setUpWatch();
+  const damage = (intactNs?: number) =>
+    ({
+      ...fault('damage', 'n1'),
+      disks: [{ type: 'damage', node: 'n1', mayLinger: true, intactNs }],
+    }) as unknown as FaultRecord;
+  await clock.drive(clock.sleep(3 * SECOND));
+  log('PANIC: null pointer\n');
+  expect(watch.findUnexplainedLines([damage()])).toEqual([]);
+  expect(watch.findUnexplainedLines([damage(2 * SECOND)])).toHaveLength(1);
+});

@@ -106,3 +106,13 @@ test('a removed leader may discard its term after the membership change has ende
   confirm('n4', follower(0));
   expect(findings).toEqual([]);
 });
+
+test('a node must keep its term again once it leads a later term as a voter', () => {
+  const { checker, confirm, checks } = setUp();
+  const node = nodeId('n4');
+  checker.suspend([node], true)[Symbol.dispose]();
+  confirm('n4', leader(8));
+  checker.observe({ node, sentNs: 4, receivedNs: 4, status: leader(8), pids: [1, 1] }, () => true);
+  confirm('n4', follower(0));
+  expect(checks()).toEqual(['term-decreased']);
+});

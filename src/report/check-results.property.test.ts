@@ -12,20 +12,16 @@ import { hasCrashed } from './node-exit.ts';
 import type { RunResults } from './record.ts';
 import { SAMPLE_OUTCOME } from './testing/sample-run.ts';
 
-/** The exit code as release 0.4.0 decides it. */
+/** The exit code as release 0.4.0 decides it, except that a stall precedes a signal and an undecided history. */
 function decideReleasedExit(run: RunResults, excuses: boolean): ExitCode {
   const { verdict, exits, findings, gateFailures, statistics, outcome } = run;
   const errors = (outcome?.errors ?? []).map(({ exit = EXIT.bug }) => exit);
-  const isExplainedByStall =
-    verdict?.valid === 'unknown' &&
-    verdict.eventual?.undecided !== undefined &&
-    findings.some(({ severity }) => severity === 'stall');
+  const isStalled = findings.some(({ severity }) => severity === 'stall');
+  const ofVerdict = verdict === undefined ? EXIT.pass : exitCodeOfVerdict(verdict, { excuses });
   return worstExit([
     ...errors,
-    ...(verdict === undefined || isExplainedByStall
-      ? []
-      : [exitCodeOfVerdict(verdict, { excuses })]),
-    outcome?.interrupted === true ? (outcome.exit as ExitCode) : EXIT.pass,
+    isStalled && ofVerdict !== EXIT.violation ? EXIT.pass : ofVerdict,
+    outcome?.interrupted === true && !isStalled ? (outcome.exit as ExitCode) : EXIT.pass,
     ...(errors.includes(EXIT.usage) ? exits.filter(hasCrashed) : exits).flatMap((exit) =>
       hasCrashed(exit) ? EXIT.nodeCrashed : exit.explainedBy ? [] : EXIT.infrastructure,
     ),

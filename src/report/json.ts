@@ -86,7 +86,7 @@ export interface RunJson {
   readonly clusterFindings: readonly ClusterFinding[];
   /** The errors outside the system under test, each with `code`, `what`, `why` and its own `exit` code. */
   readonly errors: readonly HarnessErrorRecord[];
-  /** The failures of the live checker, and an untested failover. They do not affect the verdict. */
+  /** The skipped checks, the failures of the live checker, and an untested failover. They do not affect the verdict. */
   readonly notes: readonly string[];
   /** How the known violations of `--expect` matched. Null without that option. */
   readonly expectations: KnownViolationsReport | null;

@@ -197,3 +197,13 @@ test.each([
   expect(await isExcusedBy({ needs: 'restart' })).toBe(byRestart);
   expect(await isExcusedBy({ faults: ['kill'] })).toBe(byKill);
 });
+
+test('an eviction excuses only the writes that precede it', async () => {
+  const evicting = STABLE.map((one) =>
+    one.time >= 10 * SECOND ? { ...one, evictedKeys: 4 } : one,
+  );
+  const weakness = { needs: 'eviction' } as const;
+  expect(await isExcused(evicting, staleRead(5, 15), weakness)).toBe(true);
+  expect(await isExcused(evicting, staleRead(13, 15), weakness)).toBe(false);
+  expect(await isExcused(STABLE, staleRead(5, 15), weakness)).toBe(false);
+});

@@ -15,7 +15,9 @@ const chargedOnce: Invariant = ({ operations, final }) => {
 
 /** Each call takes one second, and has a process and a node of its own unless `node` is given. */
 async function judge(calls: readonly Call[], rules: Partial<InvariantRules> = {}, node?: string) {
-  const events = calls.flatMap(([f, key, input, outcome, output], process) => {
+  const events = calls.flatMap(([f, key, input, outcome, output], process): object[] => {
+    if (f === 'final-reads')
+      return [{ process: 'nemesis', type: 'info', f, value: input, time: 2 * process * SECOND }];
     const common = { process, f, key, node: node ?? `n${process}` };
     return [
       { ...common, type: 'invoke', value: input, time: 2 * process * SECOND },
@@ -79,15 +81,20 @@ test('late work may complete until the deadline, and an earlier read proves noth
   expect(early).toMatchObject({ anomalies: [], undecided: expect.any(String) });
 });
 
-test.each<Invariant>([() => false, () => expect(1).toBe(2)])(
-  '%s is a violation',
-  async (invariant) => {
-    expect((await judge([pay(1), ledger([1])], only(invariant))).anomalies).toHaveLength(1);
-  },
-);
+test.each<Invariant>([
+  () => false,
+  () => [true, [false]],
+  // oxlint-disable-next-line no-console -- the assertion under test
+  () => console.assert(false),
+  () => expect(1).toBe(2),
+])('%s is a violation', async (invariant) => {
+  expect((await judge([pay(1), ledger([1])], only(invariant))).anomalies).toHaveLength(1);
+});
 
 test.each<Invariant>([
   () => true,
+  // oxlint-disable-next-line no-console -- the assertion under test
+  () => console.assert(true),
   ({ final }) => expect(final).toHaveLength(1),
   ({ final }) => final.map(assert.ok),
 ])('%s holds', async (invariant) => {
@@ -101,7 +108,7 @@ test.each<Invariant>([
   () => void setTimeout(() => {}),
   () => 0,
   () => 'lost',
-  () => [true, false],
+  () => [true, 0],
   () => ({ valid: false }),
   () => new Error('lost'),
 ])('%s is a mistake in the file', async (invariant) => {
@@ -116,4 +123,53 @@ test('an invariant cannot change what the next one receives', async () => {
     ['second', chargedOnce],
   ]);
   expect((await judge([pay(1), ledger([1])], { invariants })).anomalies).toEqual([]);
+});
+
+test('each key that breaks an invariant has its own evidence', async () => {
+  const { anomalies } = await judge([pay(1), pay(2, 'ok', 'b'), ledger([]), ledger([], 'b')]);
+  expect(anomalies).toMatchObject([{ count: 2, key: 'a', others: [{ key: 'b', line: 3 }] }]);
+});
+
+test.each([0, 7, 61, 99])(
+  'the evidence has the guilty operation, after %i correct refunds',
+  async (at) => {
+    const refundsArePaid: Invariant = ({ operations }) =>
+      operations.every(
+        ({ f, input }) =>
+          f !== 'refund' || operations.some((one) => one.f === 'pay' && one.input === input),
+      );
+    // Every second refund starts before its payment, as a concurrent one may.
+    const pairs = Array.from({ length: 100 }, (_, id): Call[] => {
+      const refund: Call = ['refund', 'a', id, 'ok'];
+      return id === at ? [refund] : id % 2 === 0 ? [refund, pay(id)] : [pay(id), refund];
+    });
+    const { anomalies } = await judge(pairs.flat(), {
+      invariants: only(refundsArePaid).invariants,
+      finalRead: undefined,
+    });
+    expect(anomalies[0]?.operations).toMatchObject([{ description: `refund ${at} → null` }]);
+  },
+);
+
+test('a violation outranks an exception on another key, which alone shows its final value', async () => {
+  const vanished: Call[] = [pay(1), ['ledger', 'a', null, 'ok', null]];
+  await expect(judge(vanished)).rejects.toMatchObject({
+    why: expect.stringContaining('final ledger → null'),
+    fix: expect.stringContaining('the store may be at fault'),
+  });
+  expect(await judge([...vanished, pay(2, 'ok', 'b'), ledger([], 'b')])).toMatchObject({
+    anomalies: [{ key: 'b' }],
+    undecided: expect.stringContaining('threw an error on the key a'),
+  });
+});
+
+test.each([
+  ['a slow recovery', 'start ok ok end lost lost start lost ok end', 0],
+  ['a loss in the audit', 'start ok ok end start lost lost end', 1],
+  ['a loss that the audit repairs', 'start lost lost end start ok end', 1],
+])('each round of final reads has its own deadline: %s', async (_, steps, count) => {
+  const reads: Record<string, Call> = { ok: ledger([1]), lost: ledger([]) };
+  const calls = steps.split(' ').map((step): Call => reads[step] ?? ['final-reads', '', step, '']);
+  const { anomalies, undecided } = await judge([pay(1), ...calls], { withinNs: 3 * SECOND }, 'n1');
+  expect([anomalies.length, undecided]).toEqual([count, undefined]);
 });

@@ -15,6 +15,7 @@ function judge(
   acquires: readonly Acquire[],
   disturbances: readonly [number, number][] = [],
   toleranceMs = 200,
+  clockSteps: readonly [number, number][] = [],
 ) {
   const operations = acquires
     .toSorted((a, b) => a[0] - b[0])
@@ -32,6 +33,7 @@ function judge(
   return selectUndisturbedLeases(operations as unknown as Operation[], {
     toleranceNs: toleranceMs * MILLISECOND,
     disturbancesNs: disturbances.map(([from, to]) => [from * MILLISECOND, to * MILLISECOND]),
+    clockStepsNs: clockSteps.map(([from, to]) => [from * MILLISECOND, to * MILLISECOND]),
   }).map(({ timing }) => timing);
 }
 
@@ -74,6 +76,16 @@ test('under a tolerance beyond the time to live, a lease counts only if it was h
   const next: Acquire = [200, 210, 'granted'];
   expect(judge([GRANT, next], [], 1000)).toEqual([]);
   expect(judge([GRANT, [100, 110, 'refused'], next], [], 1000)).toEqual(['on-time']);
+});
+
+test('only an overlapping step of the clock that a lease follows may shorten the lease', () => {
+  const early: Acquire[] = [
+    [1000, 1010, 'granted'],
+    [1500, 1505, 'granted'],
+  ];
+  expect(judge(early, [[1100, 1400]])).toEqual(['early']);
+  expect(judge(early, [[1100, 1400]], 200, [[1100, 1400]])).toEqual([]);
+  expect(judge(early, [[0, 999]], 200, [[0, 999]])).toEqual(['early']);
 });
 
 test('a lease that overlaps a disturbance is skipped', () => {

@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, symlinkSync, utimesSync } from 'node:fs';
+import { linkSync, mkdirSync, readFileSync, symlinkSync, utimesSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
@@ -28,4 +28,20 @@ test('a file is unread until its next read, if the file system keeps access time
   expect(await isUnread?.()).toBe(updatesAccessTimes(project.root));
   readFileSync(file);
   expect(await isUnread?.()).toBe(false);
+});
+
+test('damage to a file with several hard links changes only that of the node', async () => {
+  using project = new ScratchProject();
+  mkdirSync(path.join(project.root, 'n1'));
+  const backup = project.write('backup', 'abc');
+  for (const name of ['flipped', 'cut']) linkSync(backup, path.join(project.root, 'n1', name));
+  await using files = await createLocalFileControl(project.root).open(N1);
+  await files.write('flipped', 1, Buffer.from('x'));
+  await files.resize('cut', 1);
+  expect(['backup', 'n1/flipped', 'n1/cut'].map((one) => project.read(one))).toEqual([
+    'abc',
+    'axc',
+    'a',
+  ]);
+  expect(await files.list()).toHaveLength(2);
 });

@@ -172,7 +172,7 @@ class InstanceRestarter {
       return exit;
     const state = this.#stateOf(node);
     // A start may wait for a long timeout. No outage explains a process that began after it.
-    const sinceNs = Math.max(state.startedNs, state.isReady ? clock.now() - EXIT_GRACE_NS : 0);
+    const sinceNs = Math.max(state.startedNs + 1, state.isReady ? clock.now() - EXIT_GRACE_NS : 0);
     const servers = this.#outages.listSince(node, sinceNs);
     const cause = servers.find(({ exitOnOutage }) => exitOnOutage || !state.isReady);
     if (cause === undefined) {

@@ -871,7 +871,10 @@ export const ERROR_TEXTS: ErrorTexts = {
     'a server of a service, or a fault on its links, needs another kind of cluster',
     'use a single node for the server, and run on local processes',
   ],
-  E961: ['a server rejected the script that its entry in uses names as init'],
+  E961: [
+    'the script or command that an entry of uses names as init has failed',
+    'correct the script or command; it runs without superuser privileges in the server',
+  ],
   E962: [
     "a history for invariants is not in Gong's own format",
     'pass a run directory, or convert the history with gong convert',

@@ -23,6 +23,7 @@ export type TestDependency =
   | 'redis'
   | 'valkey'
   | 'postgres'
+  | 'pgbouncer'
   | 'mariadb'
   | 'cockroachdb'
   | 'python'
@@ -57,6 +58,8 @@ export const USER_HISTORIES_DIR: string = fileURLToPath(
 /** Debian installs its Go libraries here. */
 export const DEBIAN_GOPATH = '/usr/share/gocode';
 
+export const PGBOUNCER_PATH = '/usr/sbin/pgbouncer';
+
 /** Finds Chromium on the PATH. */
 export function chromiumPath(): string | undefined {
   const folders = (process.env['PATH'] ?? '').split(delimiter);
@@ -83,6 +86,8 @@ const DEPENDENCY_PROBES: Readonly<
   redis: () => whyProgramMissing('redis'),
   valkey: () => whyProgramMissing('valkey'),
   postgres: () => whyProgramMissing('postgres'),
+  pgbouncer: () =>
+    existsSync(PGBOUNCER_PATH) ? undefined : 'PgBouncer is not installed (Debian: pgbouncer)',
   mariadb: () => whyProgramMissing('mariadb'),
   cockroachdb: () => whyProgramMissing('cockroachdb'),
   python: () =>

@@ -108,3 +108,16 @@ test('a missing directory is a usage error', async () => {
   const { remove } = await setUp();
   await expect(remove({}, 'missing')).rejects.toMatchObject({ code: 'GONG-E912' });
 });
+
+test.each([
+  ['key-locations.jsonl', { footprint: { isRemovable: false } }],
+  ['manifest.json', { footprint: { isRemovable: false } }],
+  ['manifest.json', { argv: ['gong', 'run', '--target', './consul.ts'] }],
+])('a target file with a built-in name is refused: %s with %j', async (file, fields) => {
+  const { url, write, remove } = await setUp();
+  const names = { schema: 1, seed: '1', workload: '', model: '', startedAt: '', argv: [] };
+  const config = { endpoints: [url], keyPrefix: prefixOf(1) };
+  write(file, JSON.stringify({ ...names, target: 'consul', config, ...fields }));
+  write('verdict.json', '{}');
+  expect(await remove()).toMatchObject({ errors: [{ code: 'GONG-E913' }], deleted: [] });
+});

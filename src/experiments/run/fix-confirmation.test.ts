@@ -63,3 +63,11 @@ test('each repeat replays the same run, although the link latest moves', async (
   await runWithCapturedOutput(args, perform);
   expect(schedules).toEqual([realpathSync(file), realpathSync(file)]);
 });
+
+test('a setting that changes the promise confirms no fix, also with a replay file without terms', async () => {
+  const options = { target: 'postgres', workload: 'register,list-append', nodes: 1 };
+  expect(await replay('--set postgres.isolation=read-committed', options)).toContain(
+    "the target's promise has changed",
+  );
+  expect(await replay('--set postgres.server.jit=off', options)).toContain('that confirms a fix');
+});

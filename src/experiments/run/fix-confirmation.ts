@@ -8,6 +8,7 @@ import {
   OPTION_NAMES,
   DEFAULT_RUN_FLAGS,
   listOptionsAffecting,
+  omitOptions,
   pickOptions,
 } from '../../lib/options/values.ts';
 import { flagOfOption } from '../../lib/options/command-line.ts';
@@ -68,10 +69,10 @@ async function inferChangedTerm(
   if (names.flatMap(listWorkloadFiles).some((file) => statSync(file).mtimeMs > savedMs))
     return WORKLOAD_FILE;
   // The faults and the settings of the workloads do not affect the promise.
-  const resolve = ({ schedule: _, set = [], ...options }: GivenOptions) => {
+  const resolve = ({ set = [], ...options }: GivenOptions) => {
     const own = {
       ...DEFAULT_RUN_FLAGS,
-      ...options,
+      ...omitOptions(options, ['schedule']),
       set: set.filter((one) => !isWorkloadSetting(one)),
     };
     const configs = names.map((workload) => readRunConfig({ ...own, workload, dryRun: true }));

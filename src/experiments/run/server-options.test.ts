@@ -73,6 +73,8 @@ test.for([
   ['etcd', ['server.election-timeout=500'], 'etcd.electionTimeout determines'],
   ['etcd', ['server.--debug=true'], 'the name of an option'],
   ['postgres', ['server.Listen-Addresses=*'], 'Gong controls'],
+  ['mariadb', ['server.loose-wsrep-retry=2'], 'overrides this option'],
+  ['mariadb', ['server.skip_autocommit='], 'overrides this option'],
   ['postgres', ['server.fsync=on', 'server.FSYNC=off'], 'fsync sets the same option'],
   ['redis', ['server.include=other.conf'], 'Gong controls'],
   ['redis', ['server.save=--bind'], 'a further option'],
@@ -97,6 +99,8 @@ test('the options of NATS become blocks, in which a string stays a string', () =
   const settings = {
     'nats.server.max_payload': '2MB',
     'nats.server.ping_interval': '2m',
+    'nats.server.max_pending': '80m',
+    'nats.server.max_control_line': '8ki',
     'nats.server.jetstream.max_buffered_msgs': '5',
     'nats.server.jetstream.unique_tag': 'a" } port: 1',
   };
@@ -104,7 +108,7 @@ test('the options of NATS become blocks, in which a string stays a string', () =
   const { args } = natsLaunchSpec(request, { file: 'nats-server', env: {}, isFetched: false });
   expect(args[0]).toBe(`--config=${dataDir}.conf`);
   expect(readFileSync(`${dataDir}.conf`, 'utf8')).toBe(
-    'max_payload = 2MB\nping_interval = "2m"\njetstream {\nmax_buffered_msgs = 5\nunique_tag = "a\\" } port: 1"\n}\n',
+    'max_payload = 2MB\nping_interval = "2m"\nmax_pending = 80M\nmax_control_line = 8ki\njetstream {\nmax_buffered_msgs = 5\nunique_tag = "a\\" } port: 1"\n}\n',
   );
 });
 
@@ -120,4 +124,13 @@ test("a rejected option is reported with the server's message, although a usage 
     why: 'n1 exited, and logged:\n        | flag provided but not defined: -max-txn-opz',
   });
   expect(rejectedOptionError('n1', log, { 'etcd.quota': '1GiB' })).toBeUndefined();
+});
+
+test('an eviction policy excuses a loss only across an eviction', async () => {
+  const { promise } = await read(
+    'valkey',
+    'server.maxmemory=1gb',
+    'server.maxmemory-policy=allkeys-lfu',
+  );
+  expect(promise.weaknesses).toMatchObject([{ needs: 'eviction' }]);
 });

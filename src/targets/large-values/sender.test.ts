@@ -55,7 +55,11 @@ async function run(name: string, store: Store = {}) {
         if (intercepted !== undefined) return intercepted;
         const { value, applied = true } = memory.perform(workload.model, invocation);
         sizes.push(sizeOf(value));
-        return { type: 'ok', value: store.alter?.(value, invocation.key ?? '') ?? value, applied };
+        return {
+          type: 'ok',
+          value: store.alter === undefined ? value : store.alter(value, invocation.key ?? ''),
+          applied,
+        };
       },
       [Symbol.asyncDispose]: async () => {},
     }),
@@ -187,4 +191,25 @@ test('a large value does not hide a client that returns numbers as strings', () 
   const { text } = makeLargeValue(2, 1, 100);
   written.recordWrittenValue([1, text]);
   expect([text, '1'].map((one) => written.findUnwrittenType(one))).toEqual([undefined, 'string']);
+});
+
+test.each<[string, (text: string) => Json]>([
+  ['drops long strings', (text) => (text.length > 4096 ? null : text)],
+  ['keeps 32 characters', (text) => text.slice(0, 32)],
+])('a store that %s has a violation, although it declares no limit', async (_, change) => {
+  const alter = (value: Json): Json => (typeof value === 'string' ? change(value) : value);
+  expect((await run('rw-register', { alter })).verdict.valid).toBe(false);
+});
+
+test('a hunt sends strings only to a target file that declares or receives them', () => {
+  const target = { hasCustomClients: true };
+  const base = {
+    target,
+    workload: getWorkload('set'),
+    load: LOAD,
+    clusterKind: { startsNodes: true },
+  };
+  expect(chooseLargeShare(base)).toBeUndefined();
+  expect(chooseLargeShare(base, [getWorkload('kv')])).toBe(0.005);
+  expect(chooseLargeShare({ ...base, target: { ...target, valueBytesMax: 1e6 } })).toBe(0.005);
 });

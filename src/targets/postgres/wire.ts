@@ -75,7 +75,7 @@ function createLoginFunction(Driver: typeof Client): LoginFunction {
       password: () =>
         password === '' ? Promise.reject(MISSING_PASSWORD_ERROR) : Promise.resolve(password),
       ssl: hasTls,
-      application_name: 'gong',
+      // No `application_name` is sent, because PgBouncer passes it on to the clients without one.
       stream: () => socket,
     });
     client.on('error', () => socket.destroy());

@@ -308,6 +308,32 @@ describe.runIf(await isTestDependencyAvailable('postgres'))('PostgreSQL with a s
   testKill(fixture);
 });
 
+for (const [name, target] of [
+  ['postgres', makePostgresTarget()],
+  ['cockroachdb', makeCockroachTarget()],
+] as const) {
+  describe.runIf(await isTestDependencyAvailable(name))(`a running server of ${name}`, () => {
+    const fixture = useCluster(target, PG_DRIVER_AND_DIALECT, 1);
+
+    test('single statements keep any text, and continue after a refused insert', async () => {
+      const url = fixture.cluster().url(n1);
+      const options = { readMode: 'default', model: 'cas-register', inSessions: false };
+      await using client = target.withSettings?.({}, [url]).connect(url, options);
+      const key = String.raw`k'; --\' ? $1 $& é"`;
+      const invoke = (f: string, value: Json) =>
+        client?.invoke({ f, key, value }, GENEROUS_TIMEOUT_NS);
+      expect(await invoke('write', 1)).toEqual({ type: 'ok', value: 1 });
+      expect(await invoke('cas', [null, 2])).toMatchObject({ type: 'ok', applied: false });
+      expect(await invoke('cas', [1, key])).toEqual({ type: 'ok', value: [1, key] });
+      expect(await invoke('read', null)).toEqual({ type: 'ok', value: key });
+      expect(await fixture.invoke(n1, { f: 'read', key, value: null })).toEqual({
+        type: 'ok',
+        value: key,
+      });
+    });
+  });
+}
+
 describe.runIf(await isTestDependencyAvailable('mariadb'))('a single MariaDB server', () => {
   const fixture = useCluster(makeMariadbTarget(), MYSQL_DRIVER_AND_DIALECT, 1);
   testOperations(fixture);

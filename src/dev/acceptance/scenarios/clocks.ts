@@ -38,6 +38,7 @@ export const clockPrograms: Scenario = {
     for (const [command = '', ...args] of [
       ['gcc', '-pthread', '-o', 'dynamic', source('clock.c')],
       ['gcc', '-pthread', '-static', '-o', 'static', source('clock.c')],
+      ['gcc', '-o', 'signals', source('ignored-signals.c')],
       ['go', 'build', '-o', 'go', source('clock.go')],
       ['javac', '-d', '.', source('Clock.java')],
     ])
@@ -45,6 +46,7 @@ export const clockPrograms: Scenario = {
     for (const [language, args] of Object.entries({
       C: ['until', './dynamic'],
       'static C': ['until', './static'],
+      'C after ignored signals': ['until', './signals', './dynamic'],
       Go: ['sleep', './go'],
       Java: ['until', 'java', '-XX:-UsePerfData', '-cp', '.', 'Clock'],
       'Node.js': ['sleep', process.execPath, source('clock.mjs')],

@@ -57,6 +57,38 @@ export const defaultRuns: Scenario = {
   },
 };
 
+/** `GONG_TARGETS` selects the targets. The short form measures only a standby with a known lag. */
+export const defaultBenchmarks: Scenario = {
+  name: 'default-benchmarks',
+  promise:
+    'gong bench --target X without other flags exits 0 for every system that Gong can start and ' +
+    'measure, and shows documented staleness beside its figures',
+  needs: ['postgres'],
+  isLengthy: true,
+  async run({ isShort, id, log }) {
+    await using results = await createTempDirectory();
+    const options = { id, cwd: results.path };
+    const lagging =
+      'bench --target postgres --nodes 2 --set postgres.server.recovery_min_apply_delay=300ms ' +
+      '--operations write --connections 1 --rate 50/s --duration 2s --warmup 4s --max-error-rate 100%';
+    const { stdout } = await gong(lagging.split(' '), { ...options, exit: 0 });
+    must(/Staleness: \d+ of \d+ reads/.test(stdout) && !stdout.includes('NO RESULT'), stdout);
+    if (isShort) return;
+    const measurable = [...TARGETS].filter(
+      ([, make]) => 'launch' in make() && make().functions.includes('write'),
+    );
+    const failures: string[] = [];
+    for (const target of selectTargets(measurable.map(([name]) => name))) {
+      if (findInCatalog(target) !== undefined)
+        await gong(['target', 'fetch', target], { id, exit: 0 });
+      const ended = await gong(['bench', '--target', target], options);
+      log(`${target}: exit ${ended.code} in ${ended.seconds.toFixed(0)} s`);
+      if (ended.code !== 0) failures.push(`${target}: ${ended.stdout}${ended.stderr}`);
+    }
+    must(failures.length === 0, failures.join('\n'));
+  },
+};
+
 function assessRunResult({ code, stdout, stderr }: ProcessResult): {
   summary: string;
   failure?: string;

@@ -99,6 +99,41 @@ export const huntStores: Scenario = {
   },
 };
 
+export const progressSound: Scenario = {
+  name: 'progress-sound',
+  promise:
+    'the progress rules raise no false alarm in hunts of five minutes on etcd, Redis, PostgreSQL ' +
+    'with a standby, both Go stores, and the example service with audits',
+  needs: ['etcd', 'redis', 'postgres', 'go'],
+  nightlyOnly: 'a short hunt adds little to the other runs with faults',
+  isLengthy: true,
+  async run(context) {
+    const { id, isShort } = context;
+    await using directory = await createTempDirectory();
+    const env = {
+      GORAFT_PROGRAM: await buildGoRaftStore(directory.path, id),
+      GOSHARD_PROGRAM: await buildGoShardStore(directory.path, id),
+    };
+    const shop = path.join(ROOT, 'docs/examples/shop');
+    const targets: Readonly<Record<string, string>> = {
+      etcd: ETCD,
+      redis: 'redis',
+      postgres: 'postgres --nodes 2',
+      'go-raft': GO_RAFT_TARGET,
+      'go-shard': GO_SHARD_TARGET,
+      shop: `${shop}/target.ts --workload ${shop}/workload.ts --audit`,
+    };
+    await gong(['target', 'fetch', ETCD], { id, exit: 0 });
+    const failures: string[] = [];
+    for (const name of selectTargets(Object.keys(targets))) {
+      const flags = `--target ${targets[name]} --budget ${isShort ? 1 : 5}m --no-shrink`;
+      const { exit, found } = await hunt(flags, path.join(ROOT, 'results'), context, env);
+      if (exit !== 0) failures.push(`${name}: exit ${exit} ${found?.directory ?? ''}`);
+    }
+    must(failures.length === 0, failures.join('\n'));
+  },
+};
+
 export const huntSound: Scenario = {
   name: 'hunt-sound',
   promise:
