@@ -132,9 +132,9 @@ export class WorkloadStage {
     return this.#loadEndNs;
   }
 
-  /** See `LivenessChecker.findSuspectNode`. The result is outdated soon after the load. */
-  findSuspectNode(lengthNsMin: number): string | undefined {
-    return this.#liveness?.findSuspectNode(lengthNsMin);
+  /** Undefined without a progress timeout. Its suspicions are outdated soon after the load. */
+  get liveness(): Pick<LivenessChecker, 'findSuspectNode' | 'listWriters'> | undefined {
+    return this.#liveness;
   }
 
   #record(operation: FinishedOperation, isMutation: boolean): void {

@@ -36,8 +36,9 @@ export async function performFinalWrites(
   const { ports, observer, timeoutNs, signal } = options;
   const { clock } = ports;
   const nodes = selectServingNodes(observer.voters, observer.view().roles);
-  const [waiting, beganNs] = [[...keys], clock.now()];
-  const blocked = new Map<string, string>();
+  const waiting = keys.filter(({ node }) => node === undefined || nodes.includes(node));
+  const beganNs = clock.now();
+  const blocked = new Map<UnwrittenKey, string>();
   const write = async (): Promise<void> => {
     // A writer stays with the node that has accepted its last write.
     let turn = Math.max(
@@ -51,11 +52,12 @@ export async function performFinalWrites(
       if (key === undefined) return;
       const endNs = clock.now() + timeoutNs;
       for (let attempts = 1; !signal.aborted; attempts++, turn++) {
+        if (key.node !== undefined) turn = nodes.indexOf(key.node);
         const isLate = clock.now() >= endNs;
         const completion = await client.perform(key.drawWrite());
         if (completion.type === 'ok' || completion.missing !== undefined) break;
         if (isLate && attempts >= ATTEMPTS_PER_NODE_MIN * nodes.length)
-          return void blocked.set(key.name, completion.error);
+          return void blocked.set(key, completion.error);
         if (attempts % nodes.length === 0) await clock.sleep(ROUND_PAUSE_NS, signal);
       }
     }
@@ -67,8 +69,13 @@ export async function performFinalWrites(
   if (error !== undefined)
     obstacle = error.startsWith('the driver ') ? error : await findObstacle(options);
   if (error !== undefined && obstacle === undefined) {
-    const names = [...blocked.keys()].join(', ');
-    const text = `no node accepted a write to ${names} for ${formatDuration(timeoutNs)}, although all nodes were up and no fault was active: ${error}`;
+    const [{ node } = {}] = blocked.keys();
+    const names = [...blocked.keys()]
+      .flatMap((key) => (key.node === node ? key.name : []))
+      .join(', ');
+    const subject =
+      node === undefined ? 'no node accepted a' : `after the audit, ${node} accepted no`;
+    const text = `${subject} write to ${names} for ${formatDuration(timeoutNs)}, although all nodes were up and no fault was active: ${error}`;
     return { type: 'stall', text };
   }
   const left = waiting.length + blocked.size;

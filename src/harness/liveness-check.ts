@@ -8,6 +8,7 @@ import type { NemesisRunner } from './faults/runner.ts';
 import type { ClusterStatusPoller } from './observer.ts';
 import type { FinishedOperation } from './recorder.ts';
 import { NodeServiceTracker, type Refusal } from './node-service.ts';
+import { classifyOperation } from './outage-watch.ts';
 
 const CHECK_INTERVAL_NS = 100 * MILLISECOND;
 /** If a check is later than this, Gong itself lacks CPU time, and a probe can time out for that reason. */
@@ -97,9 +98,10 @@ export class LivenessChecker {
     this.#services = new Map(names.map((name) => [name, new NodeServiceTracker(roleOf)]));
   }
 
-  record(operation: FinishedOperation, isWrite: boolean): void {
+  record(operation: FinishedOperation, isMutation: boolean): void {
     const { node, completion, invokedNs, completedNs } = operation;
-    const name = isWrite ? 'write' : 'read';
+    const name = classifyOperation(operation, isMutation);
+    const isWrite = name === 'write';
     if (this.#isCalm && invokedNs >= this.#situationSinceNs)
       this.#services.get(name)?.record(operation);
     const stall = this.#stalls.get(name);
@@ -172,6 +174,11 @@ export class LivenessChecker {
   /** Describes a node that has been refusing its clients, or applying nothing, for at least this long. */
   findSuspectNode(lengthNsMin: number): string | undefined {
     return this.#findLongRefusal(lengthNsMin) ?? this.#findStuckNode(lengthNsMin);
+  }
+
+  /** Lists the nodes that must each keep accepting writes. */
+  listWriters(): readonly NodeId[] {
+    return this.#services.get('write')?.listServingNodes() ?? [];
   }
 
   #findLongRefusal(lengthNsMin: number): string | undefined {

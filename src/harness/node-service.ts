@@ -84,12 +84,16 @@ export class NodeServiceTracker {
     }
   }
 
-  /** Lists the present refusals that no change of a role explains. */
-  listRefusals(): readonly Refusal[] {
-    return [...this.#services].flatMap(([node, { before, turns, refusal }]) =>
+  /** Lists the nodes whose refusals no change of a role would explain. */
+  listServingNodes(): readonly NodeId[] {
+    return [...this.#services].flatMap(([node, { before, turns }]) =>
       turns >= TURNS_MIN && before.ok > before.failed && before.role === this.#roleOf(node)
-        ? (refusal ?? [])
+        ? node
         : [],
     );
+  }
+
+  listRefusals(): readonly Refusal[] {
+    return this.listServingNodes().flatMap((node) => this.#services.get(node)?.refusal ?? []);
   }
 }

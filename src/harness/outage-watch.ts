@@ -1,8 +1,19 @@
 import { formatDuration, SECOND } from '../lib/duration.ts';
 import type { FinishedOperation } from './recorder.ts';
+import { isReadStep, isTxnStepList } from '../../checker/internal.ts';
 
 /** A longer time without a request says nothing about the store. */
 const PAUSE_NS_MAX = SECOND;
+
+/** A workload lists all its transactions as mutations, but a store that cannot write still serves those that only read. */
+export function classifyOperation(
+  { invocation: { f, value } }: FinishedOperation,
+  isMutation: boolean,
+): 'read' | 'write' {
+  return !isMutation || (f === 'txn' && isTxnStepList(value) && value.every(isReadStep))
+    ? 'read'
+    : 'write';
+}
 
 /**
  * Measures for how long the reads or the writes have been failing while no fault was active, through
@@ -18,8 +29,9 @@ export class OutageWatch {
     this.#findLastHealNs = findLastHealNs;
   }
 
-  record({ completion, invokedNs, completedNs }: FinishedOperation, isWrite: boolean): void {
-    const name = isWrite ? 'write' : 'read';
+  record(operation: FinishedOperation, isMutation: boolean): void {
+    const { completion, invokedNs, completedNs } = operation;
+    const name = classifyOperation(operation, isMutation);
     const outage = this.#outages.get(name);
     if (outage === undefined) {
       if (completion.type === 'ok')

@@ -155,6 +155,57 @@ test('a member that hangs after a finished membership change is a stall', async 
   expect(findings).toMatchObject([{ sentence: expect.stringContaining('responded to no probe') }]);
 });
 
+test.each([
+  ['n2', /^n2 served no write/],
+  ['n', /^no write succeeded/],
+])('transactions that only read do not hide that %s* refuses writes', async (prefix, stall) => {
+  const { stalls } = await run(
+    ({ node, value, second }) =>
+      node.startsWith(prefix) &&
+      second > 2 &&
+      second < 9 &&
+      JSON.stringify(value).includes('append') &&
+      FAIL,
+    { workload: listAppend },
+  );
+  expect(stalls).toMatch(stall);
+});
+
+test.each([
+  ['n4', /^after the audit, n4 accepted no write/],
+  ['none', /^$/],
+])('the final writes find the node that an audit has left read-only: %s', async (broken, stall) => {
+  let isAudited = false;
+  const { stalls } = await run(
+    ({ f, node }) => isAudited && node === broken && f !== 'read' && FAIL,
+    {
+      audit: { isolation: undefined, restart: undefined, omitted: [], hasWeakReads: false },
+      onStage: (stage) => void (isAudited ||= stage === 'audit'),
+    },
+  );
+  expect(stalls).toMatch(stall);
+});
+
+test.each([
+  [8, ['serving-at-end']],
+  [12, []],
+])(
+  'without a progress timeout, refused writes from second %i of 30 fail %j',
+  async (from, gates) => {
+    const values = new Map<string | undefined, Invocation['value']>();
+    const respond: Respond = ({ f, key, value, second }) => {
+      if (f === 'read') return { type: 'ok', value: values.get(key) ?? null };
+      if (f === 'write') values.set(key, value);
+      return second > from && FAIL;
+    };
+    const { gateFailures } = await run(respond, {
+      progressTimeoutNs: undefined,
+      durationNs: 30 * SECOND,
+    });
+    expect(gateFailures.map(({ gate }) => gate)).toEqual(gates);
+  },
+);
+
 test('a trial stops at a stall', async () => {
   const { endedEarly } = await run(({ second }) => second > 2 && HANG, {
     stopsAtStall: true,

@@ -53,7 +53,7 @@ import { LeaseDisturbances } from './lease-terms.ts';
 import { type ClockStep, mentionClockStep, SUSPECTED_STALL_SHARE } from './liveness-check.ts';
 import { SECOND } from '../lib/duration.ts';
 
-/** An interrupted run without a progress timeout assumes this one. */
+/** A run without a progress timeout measures an outage at its end against this one. */
 const ASSUMED_PROGRESS_TIMEOUT_NS = 20 * SECOND;
 /** A run that fails for another reason reports an outage of this length, or of its progress timeout. */
 const OUTAGE_NS_MAX = 10 * SECOND;
@@ -182,6 +182,7 @@ class RunSession {
       ? runSanityChecks({ ...input, storedData: this.#storedData, isDiskSpent })
       : undefined;
     const failures = gates?.failures ?? [];
+    const isUnwatched = isGated && this.#options.progressTimeoutNs === undefined;
     return {
       ...session.describeResult(),
       interrupted,
@@ -190,7 +191,9 @@ class RunSession {
       statistics: this.#snapshot(session),
       faults: this.#clients?.faults() ?? [],
       gateFailures:
-        interrupted || failures.length > 0 ? [...failures, ...this.#checkOutage(session)] : [],
+        interrupted || isUnwatched || failures.length > 0
+          ? [...failures, ...this.#checkOutage(session)]
+          : [],
       passedGates: gates?.passed ?? [],
       unexpectedExits: this.#exits.all,
       settledAgain,
@@ -198,11 +201,13 @@ class RunSession {
     };
   }
 
-  /** The length from which an outage at the end of a run without a result may be a stall. */
+  /** The length from which an outage at the end of a run may be a stall. */
   get #suspectOutageNs(): number {
     const { signal, progressTimeoutNs: timeoutNs } = this.#options;
     if (signal.aborted) return SUSPECTED_STALL_SHARE * (timeoutNs ?? ASSUMED_PROGRESS_TIMEOUT_NS);
-    return timeoutNs === undefined ? Infinity : Math.min(timeoutNs, OUTAGE_NS_MAX);
+    if (timeoutNs !== undefined) return Math.min(timeoutNs, OUTAGE_NS_MAX);
+    // A benchmark may overload its store, and has its own limit on errors.
+    return this.#options.isMeasuring === undefined ? ASSUMED_PROGRESS_TIMEOUT_NS : Infinity;
   }
 
   /** SAFETY: a search discards the runs without a result, but a store that hangs causes just such runs. */
@@ -422,7 +427,7 @@ class RunSession {
       .catch((error: unknown) => this.#failRun(error));
     await this.#clients.run();
     if (this.#options.signal.aborted)
-      this.#suspectNode = this.#clients.findSuspectNode(this.#suspectOutageNs);
+      this.#suspectNode = this.#clients.liveness?.findSuspectNode(this.#suspectOutageNs);
     ended.abort();
     await watching;
     this.#throwIfFailed();
@@ -558,7 +563,9 @@ class RunSession {
     const signal = this.#stopOrFailure;
     if (this.#hasFailed || this.#early.reason !== undefined || signal.aborted) return;
     const stage = { cluster, observer, signal, report: (one: ClusterFinding) => this.#report(one) };
-    await awaitAllSettled(this.#workloads.map((one) => one.performFinalWrites(stage)));
+    // No load follows the faults of an audit, so only these writes can show a node that has not recovered.
+    const writers = (this.#options.audit && this.#clients?.liveness?.listWriters()) ?? [];
+    await awaitAllSettled(this.#workloads.map((one) => one.performFinalWrites(stage, writers)));
     this.#throwIfFailed();
   }
 

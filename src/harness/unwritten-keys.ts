@@ -2,6 +2,7 @@ import type { Json } from '../../checker/index.ts';
 import type { Invocation } from '../contracts/client.ts';
 import type { Workload, WorkloadOptions } from '../contracts/workload.ts';
 import type { FinishedOperation } from './recorder.ts';
+import type { NodeId } from '../contracts/names.ts';
 
 const SAMPLE_KEYS_MAX = 256;
 const TRACKED_KEYS_MAX = 16 * SAMPLE_KEYS_MAX;
@@ -22,6 +23,8 @@ const SUSPICION = { withoutFault: 10, info: 1, fail: 0 };
 
 export interface UnwrittenKey {
   readonly name: string;
+  /** The node that must accept the write; undefined if any node may. */
+  readonly node?: NodeId;
   /** Returns a write of this key alone. Each call gives a new value, which no unique index rejects. */
   readonly drawWrite: () => Invocation;
 }
@@ -36,6 +39,8 @@ export class UnwrittenKeyTracker {
    * because a client may instead report a refusal as a failure, or wait for a lock.
    */
   readonly #answered = new Set<string>();
+  /** The last plain write that each node has accepted. */
+  readonly #accepted = new Map<NodeId, readonly [name: string, write: Invocation]>();
   #valueMax = 0;
 
   constructor(workload: Workload, load: WorkloadOptions) {
@@ -43,7 +48,7 @@ export class UnwrittenKeyTracker {
     this.#load = load;
   }
 
-  record({ invocation, completion }: FinishedOperation, isUnderFault: () => boolean): void {
+  record({ node, invocation, completion }: FinishedOperation, isUnderFault: () => boolean): void {
     const { f } = invocation;
     if (completion.type === 'ok' && CONDITIONAL_WRITES.has(f) === (completion.applied === false))
       this.#answered.add(f);
@@ -53,13 +58,18 @@ export class UnwrittenKeyTracker {
         const added = SUSPICION[isUnderFault() ? completion.type : 'withoutFault'];
         this.#keys.set(name, { write, suspicion: added + (this.#keys.get(name)?.suspicion ?? 0) });
       } else if (completion.applied !== false) this.#keys.delete(name);
+      if (completion.type === 'ok' && !CONDITIONAL_WRITES.has(f))
+        this.#accepted.set(node, [name, write]);
     }
     if (this.#keys.size > TRACKED_KEYS_MAX)
       this.#keys = new Map(this.#sort().slice(0, TRACKED_KEYS_MAX / 2));
   }
 
-  /** Returns the most suspect keys first. */
-  sample(): readonly UnwrittenKey[] {
+  /** Returns a key for each of the given nodes, and then the most suspect keys. */
+  sample(writers: readonly NodeId[]): readonly UnwrittenKey[] {
+    const ofNodes = [...this.#accepted].flatMap(([node, [name, write]]) =>
+      writers.includes(node) ? { name, node, drawWrite: () => this.#renew(write) } : [],
+    );
     const usable = this.#sort().flatMap(([name, { write: failed }]) => {
       // A blocked key may still refuse a comparison, so a plain write is the better test.
       const plain =
@@ -67,7 +77,7 @@ export class UnwrittenKeyTracker {
       const write = plain ?? failed;
       return this.#answered.has(write.f) ? { name, drawWrite: () => this.#renew(write) } : [];
     });
-    return usable.slice(0, SAMPLE_KEYS_MAX);
+    return [...ofNodes, ...usable.slice(0, SAMPLE_KEYS_MAX)];
   }
 
   #sort() {

@@ -40,6 +40,7 @@ import { isModulePath } from '../lib/module-path.ts';
 import { performFinalWrites } from './final-write-stage.ts';
 import { OutageWatch } from './outage-watch.ts';
 import { UnwrittenKeyTracker } from './unwritten-keys.ts';
+import type { NodeId } from '../contracts/names.ts';
 
 export interface WorkloadSessionContext {
   readonly options: RunOptions;
@@ -191,6 +192,7 @@ export class WorkloadSession {
 
   async performFinalWrites(
     stage: Pick<SharedFinalReadOptions, 'cluster' | 'observer' | 'report' | 'signal'>,
+    writers: readonly NodeId[],
   ): Promise<void> {
     const { clock, target, onSkip, progressTimeoutNs: timeoutNs = 0 } = this.#options;
     const recorder = new HistoryRecorder({
@@ -198,7 +200,7 @@ export class WorkloadSession {
       sink: { append() {} },
       onFinished: (operation) => this.outages.record(operation, true),
     });
-    const keys = this.#unwritten?.sample() ?? [];
+    const keys = this.#unwritten?.sample(writers) ?? [];
     if (keys.length === 0) return;
     this.#files.log.appendEntry(`final writes: ${keys.map(({ name }) => name).join(' ')}`);
     const problem = await performFinalWrites(keys, {

@@ -30,7 +30,7 @@ export function warnOfEntriesWithoutKinds(
   const subject = length === 1 ? `1 entry of ${file} has` : `${length} entries of ${file} have`;
   return [
     `warning: ${subject} no "kinds". Such an entry also excuses lost writes: ` +
-      'only a value that was never written fails the run. Add for example "kinds": ["stale-read"]',
+      'only a value that was never written fails the run. Add for example "kinds": ["stale-read"], or the name of an "invariant"',
   ];
 }
 

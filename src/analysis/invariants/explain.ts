@@ -6,6 +6,8 @@ import { plural } from '../../lib/text.ts';
 import type { DiagnosedOperation } from '../../results/diagnosis.ts';
 import type { AnomalyOccurrence, EventualAnomaly } from '../../results/eventual.ts';
 import type { PlacedOperation } from './read.ts';
+import { isDeepStrictEqual } from 'node:util';
+import type { Json } from '../../../checker/index.ts';
 
 const SHRINK_CALLS_MAX = 500;
 /** The time for all keys that break one invariant. */
@@ -25,8 +27,11 @@ export interface BrokenInvariant {
   readonly operations: readonly PlacedOperation[];
   readonly final: PlacedOperation | undefined;
   readonly violation: InvariantViolation;
-  /** Runs the invariant again on some of the operations. */
-  readonly evaluate: (some: readonly PlacedOperation[]) => InvariantViolation | undefined;
+  /** Runs the invariant again on some of the operations, and optionally on another final result. */
+  readonly evaluate: (
+    some: readonly PlacedOperation[],
+    result?: Json,
+  ) => InvariantViolation | undefined;
 }
 
 /** @param further - the violations of the same invariant on other keys */
@@ -56,14 +61,20 @@ export function explainBrokenInvariant(
 }
 
 function explainKey(broken: BrokenInvariant, file: string, endMs: number): AnomalyOccurrence {
-  const { key, operations, final, violation } = broken;
-  const needed = findNeededOperations(broken, endMs);
+  const { key, operations, final, violation, evaluate } = broken;
+  const needed = findNeeded(
+    operations,
+    (some) => evaluate(some)?.message === violation.message,
+    endMs,
+  );
+  const elements = needed.length === 0 ? findWrongElements(broken, endMs) : [];
+  const sources = operations.filter((one) => elements.some((element) => mentions(one, element)));
   const isExplained = needed.length > 0 && needed.length <= SHOWN_OPERATIONS_MAX;
   const isUnknown = ({ operation }: PlacedOperation): boolean => operation.outcome === 'info';
   // The last needed operation has broken the invariant, so it is always shown.
-  const candidates = needed.length > 0 ? needed : operations;
+  const candidates = [needed, sources].find(({ length }) => length > 0) ?? operations;
   const suspects =
-    isExplained || !operations.some(isUnknown)
+    isExplained || sources.length > 0 || !operations.some(isUnknown)
       ? candidates
       : operations
           .filter((one) => isUnknown(one) && one !== needed.at(-1))
@@ -76,9 +87,13 @@ function explainKey(broken: BrokenInvariant, file: string, endMs: number): Anoma
       : withErrorLocation(violation.message, violation.error, file);
   const all = `${plural(operations.length, 'operation')} of key ${key}`;
   const verb = needed.length === 1 ? 'suffices' : 'suffice';
+  const part =
+    elements.length === 0
+      ? ''
+      : `the final result contains ${shortenTo(JSON.stringify(elements).slice(1, -1), VALUE_LENGTH_MAX.listed)} `;
   const scope = isExplained
     ? `${needed.length} of the ${all} ${verb} to show this`
-    : `after ${all}`;
+    : `${part}after ${all}`;
   const period = (isExplained ? needed : operations).map(({ operation }) => operation);
   const lastMs = period.reduce(
     (ms, { start, end }) => Math.max(ms, end < Infinity ? end : start),
@@ -99,29 +114,43 @@ function explainKey(broken: BrokenInvariant, file: string, endMs: number): Anoma
   };
 }
 
+/** Returns the few elements of a final list that break the invariant by themselves, such as a duplicate. */
+function findWrongElements({ final, evaluate }: BrokenInvariant, endMs: number): readonly Json[] {
+  const result = final?.operation.output;
+  if (!Array.isArray(result)) return [];
+  const elements = findNeeded<Json>(result, (some) => evaluate([], some) !== undefined, endMs);
+  return elements.length <= SHOWN_OPERATIONS_MAX ? elements : [];
+}
+
+function mentions({ operation: { input, output } }: PlacedOperation, element: Json): boolean {
+  const parts = [input, output].flatMap((one) =>
+    typeof one === 'object' && one !== null ? [one, ...Object.values(one)] : (one ?? []),
+  );
+  return parts.some((one) => isDeepStrictEqual(one, element));
+}
+
 /**
- * Finds the operation from which on the same assertion fails with the same message, and removes the
- * earlier operations that the failure does not need. Returns none if the invariant fails without any operation.
+ * Finds the item from which on the invariant fails, and removes the earlier items that the failure
+ * does not need. Returns none if the invariant fails without any item.
  */
-function findNeededOperations(
-  { operations, violation, evaluate }: BrokenInvariant,
+function findNeeded<T>(
+  items: readonly T[],
+  fails: (some: readonly T[]) => boolean,
   endMs: number,
-): readonly PlacedOperation[] {
+): readonly T[] {
   if (performance.now() > endMs) return [];
   let calls = 0;
-  const stillFails = (some: readonly PlacedOperation[]): boolean => {
+  const stillFails = (some: readonly T[]): boolean => {
     calls++;
     try {
-      return evaluate(some)?.message === violation.message;
+      return fails(some);
     } catch {
       // An invariant need not cope with a history that lacks operations.
       return false;
     }
   };
-  const length = findFailingLength(operations.length, (end) =>
-    stillFails(operations.slice(0, end)),
-  );
-  let needed = operations.slice(0, length);
+  const length = findFailingLength(items.length, (end) => stillFails(items.slice(0, end)));
+  let needed = items.slice(0, length);
   for (let size = length - 1; size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
     for (let at = 0; at < needed.length - 1;) {
       if (calls >= SHRINK_CALLS_MAX || performance.now() > endMs) return needed;
@@ -163,14 +192,17 @@ export function formatFinalRead(final: PlacedOperation): string {
   return `${describe(final, VALUE_LENGTH_MAX.listed, true).description} (line ${final.line})`;
 }
 
+function shortenTo(text: string, lengthMax: number): string {
+  return text.length > lengthMax ? `${text.slice(0, lengthMax - 1).toWellFormed()}…` : text;
+}
+
 function describe(
   { line, process, node, error, operation }: PlacedOperation,
   lengthMax: number,
   isFinal: boolean,
 ): DiagnosedOperation {
   const { f, input, output, outcome, start, end } = operation;
-  const shorten = (text: string): string =>
-    text.length > lengthMax ? `${text.slice(0, lengthMax - 1).toWellFormed()}…` : text;
+  const shorten = (text: string): string => shortenTo(text, lengthMax);
   const request = input === null ? f : `${f} ${shorten(JSON.stringify(input))}`;
   const failure = error === undefined ? '' : ` (${shorten(error)})`;
   const result = outcome === 'ok' ? ` → ${shorten(JSON.stringify(output))}` : failure;

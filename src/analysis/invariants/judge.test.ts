@@ -59,6 +59,16 @@ test('a violation shows only the operations that it needs', async () => {
   ]);
 });
 
+test('an invariant of the final list alone shows the wrong elements and their operation', async () => {
+  const ids = Array.from({ length: 40 }, (_, i) => i);
+  const { anomalies } = await judge(
+    [...ids.map((id) => pay(id)), ledger(ids.toSpliced(30, 0, 12))],
+    only(({ final }) => new Set(final).size === final.length),
+  );
+  expect(anomalies[0]?.sentence).toContain('contains 12,12 after 40 operations');
+  expect(anomalies[0]?.operations).toMatchObject([{ description: 'pay 12 → null' }, {}]);
+});
+
 test('every distinct final result is judged', async () => {
   expect((await judge([pay(1), ledger([]), ledger([1])])).anomalies).toHaveLength(1);
 });

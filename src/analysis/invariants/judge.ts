@@ -150,11 +150,14 @@ function listViolations(
 ): readonly BrokenInvariant[] {
   const invariant = invariants.get(name) ?? (() => {});
   return finals.flatMap((final) => {
-    const evaluate = (some: readonly PlacedOperation[]): InvariantViolation | undefined => {
+    const evaluate = (
+      some: readonly PlacedOperation[],
+      result = final?.operation.output,
+    ): InvariantViolation | undefined => {
       const context: InvariantContext = {
         key,
         operations: some.map(({ operation }) => operation),
-        final: final?.operation.output,
+        final: result,
       };
       return guard(operations[0]?.line ?? 1, () => evaluateSynchronously(invariant, context));
     };

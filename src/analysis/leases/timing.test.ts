@@ -88,6 +88,24 @@ test('only an overlapping step of the clock that a lease follows may shorten the
   expect(judge(early, [[0, 999]], 200, [[0, 999]])).toEqual(['early']);
 });
 
+test('a fault extends a lease only by its time to live, the tolerance and the grace period', () => {
+  const heldUntil = (ms: number): Acquire[] => [
+    GRANT,
+    [1300, 1305, 'refused'],
+    [3000, 3005, 'refused'],
+    [ms, ms + 5, 'refused'],
+  ];
+  expect(judge(heldUntil(14_200), [[500, 2900]])).toEqual([]);
+  expect(judge(heldUntil(14_210), [[500, 2900]])).toEqual(['late']);
+  expect(
+    judge(heldUntil(14_210), [
+      [500, 2900],
+      [8000, 8100],
+    ]),
+  ).toEqual([]);
+  expect(judge(heldUntil(14_210), [[500, 2900]], 200, [[500, 2900]])).toEqual([]);
+});
+
 test('a lease that overlaps a disturbance is skipped', () => {
   const late: Acquire[] = [GRANT, [1300, 1305, 'refused']];
   expect(judge(late, [[500, 600]])).toEqual([]);

@@ -1,6 +1,6 @@
 /** Checks that leases last as long as their time to live, on the real clock of the clients. */
 import { type Operation, Table } from '../../../checker/index.ts';
-import { formatDuration, MILLISECOND } from '../../lib/duration.ts';
+import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { plural } from '../../lib/text.ts';
 import type { DiagnosedOperation } from '../../results/diagnosis.ts';
@@ -27,11 +27,16 @@ const ANOMALIES = {
   },
 } as const;
 
+/** After a fault or an election, a store may start a lease anew, and add this grace period. */
+const RECOVERY_GRACE_NS = 10 * SECOND;
+
 /** A lease, and the operation that shows when it has ended or that it still lasted. */
 interface ObservedLease {
   readonly timing: keyof typeof ANOMALIES | 'on-time';
   readonly grant: Operation;
   readonly witness: Operation;
+  /** All refusals after the end of a late lease. */
+  readonly refusals?: readonly Operation[];
 }
 
 type Period = readonly [fromNs: number, toNs: number];
@@ -100,17 +105,43 @@ export function selectUndisturbedLeases(
         outcome === 'ok' && returnTime - invokeTime > toleranceNs / 2,
     )
     .map(({ invokeTime, returnTime }): Period => [invokeTime, returnTime]);
-  const overlaps = (periods: readonly Period[], fromNs: number, toNs: number): boolean =>
-    periods.some(([start, end]) => start <= toNs && end >= fromNs);
+  const outages = [...disturbancesNs, ...stalls.filter(([from, to]) => to - from > SECOND)];
   return listLeases(operations, toleranceNs)
-    .filter(({ timing, grant, witness }) => {
+    .flatMap((lease) => {
+      const { timing, grant, witness, refusals = [] } = lease;
       const endNs = Math.max(grant.returnTime, witness.returnTime);
       // The holder of a lease relies on its whole time to live, also during a fault.
-      if (overlaps(timing === 'early' ? clockStepsNs : disturbancesNs, grant.invokeTime, endNs))
-        return false;
-      return timing !== 'late' || !overlaps(stalls, grant.returnTime + ttlOf(grant), endNs);
+      const isDisturbed =
+        overlaps(timing === 'early' ? clockStepsNs : disturbancesNs, grant.invokeTime, endNs) ||
+        (timing === 'late' && overlaps(stalls, grant.returnTime + ttlOf(grant), endNs));
+      if (!isDisturbed) return lease;
+      const last = findLastingRefusal(
+        refusals,
+        outages,
+        ttlOf(grant) + toleranceNs + RECOVERY_GRACE_NS,
+      );
+      return last === undefined || overlaps(clockStepsNs, grant.invokeTime, last.returnTime)
+        ? []
+        : { ...lease, witness: last };
     })
     .toSorted((a, b) => a.witness.id - b.witness.id);
+}
+
+function overlaps(periods: readonly Period[], fromNs: number, toNs: number): boolean {
+  return periods.some(([start, end]) => start <= toNs && end >= fromNs);
+}
+
+/** Returns the refusal that shows a lock to be held for this long without an outage. */
+function findLastingRefusal(
+  refusals: readonly Operation[],
+  outages: readonly Period[],
+  lengthNs: number,
+): Operation | undefined {
+  let first: Operation | undefined;
+  return refusals.find((one) => {
+    if (first === undefined || overlaps(outages, first.invokeTime, one.returnTime)) first = one;
+    return one.invokeTime - first.returnTime > lengthNs;
+  });
 }
 
 function listLeases(operations: readonly Operation[], toleranceNs: number): ObservedLease[] {
@@ -143,14 +174,15 @@ function* observeLeases(
       grant.returnTime + ttlOf(grant) + toleranceNs,
       Math.min(unknownNs, next?.invokeTime ?? Infinity),
     ];
-    let refusal: Operation | undefined;
+    const refusals: Operation[] = [];
     // With a tolerance beyond the time to live, a store that grants every request is never early.
     let wasHeld = earliestEndNs > grant.returnTime;
     for (let one; (one = operations[at]) !== undefined && one.invokeTime < rivalNs; at++) {
       wasHeld ||= one.invokeTime > grant.returnTime;
-      if (one.invokeTime > latestEndNs && one.returnTime < rivalNs) refusal ??= one;
+      if (one.invokeTime > latestEndNs && one.returnTime < rivalNs) refusals.push(one);
     }
-    if (isOrdered && refusal !== undefined) yield { timing: 'late', grant, witness: refusal };
+    if (isOrdered && refusals[0] !== undefined)
+      yield { timing: 'late', grant, witness: refusals[0], refusals };
     else if (wasHeld && next !== undefined && next.invokeTime <= latestEndNs)
       yield { timing: 'on-time', grant, witness: next };
   }

@@ -6,7 +6,9 @@ import { isModulePath } from '../../lib/module-path.ts';
 import type { CheckTerms } from '../../results/manifest.ts';
 import type { RunConfig } from './options.ts';
 
-const RELATIVE_IMPORT_PATTERN = /\b(?:from|import|require)\s*\(?\s*['"`](\.\.?\/[^'"`\n\0]*)/g;
+/** An import, or any call with the path of a module or JSON file, as with `createRequire` or `new URL`. */
+const RELATIVE_IMPORT_PATTERN =
+  /(?:\b(?:from|import|require)\s*\(?|\((?=\s*\S+\.(?:[cm]?[jt]s|json)['"`]))\s*['"`](\.\.?\/[^'"`\n\0]*)/g;
 const MODULE_SUFFIXES = ['', '.ts', '.js', '.json', '/index.ts', '/index.js'];
 /** These members of a promise decide no verdict. */
 const DESCRIPTIVE_MEMBERS = ['note', 'models', 'leaderServesReads'];

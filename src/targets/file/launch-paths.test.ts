@@ -71,16 +71,18 @@ test.each([{ command: './nobody' }, { cwd: 'nowhere' }])(
 
 test("a node may work below its future data directory, and then gets none of the user's data", () => {
   const dataDir = path.join(root, 'n1');
+  writeFileSync(path.join(root, 'here/nodes.conf'), '');
   const folders = { workingDir: path.join(root, 'here'), folder: path.join(root, 'folder') };
   const resolve = (cwd: string) =>
     resolveLaunchPaths(
-      { command: 'node', args: ['./theirs.js', './data'], env: {}, cwd },
+      { command: 'node', args: ['./theirs.js', './data', 'nodes.conf'], env: {}, cwd },
       folders,
       dataDir,
     );
   expect(resolve(path.join(dataDir, 'db')).spec.args).toEqual([
     path.join(root, 'folder/theirs.js'),
     './data',
+    'nodes.conf',
   ]);
   expect(() => resolve(`${dataDir}0`)).toThrow('does not exist');
 });

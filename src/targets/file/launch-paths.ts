@@ -3,8 +3,7 @@ import path from 'node:path';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import { UserError } from '../../lib/user-error.ts';
 
-const PROGRAM_FILE_PATTERN =
-  /\.(?:[cm]?[jt]s|py|rb|sh|jar|java|dll|php|pl|lua|exs|go|conf|cfg|ini|toml|ya?ml|properties)$/;
+const PROGRAM_FILE_PATTERN = /\.(?:[cm]?[jt]s|py|rb|sh|jar|java|dll|php|pl|lua|exs|go)$/;
 
 /** The directories in which a target file's relative paths are resolved, in this order. */
 export interface SearchDirectories {
@@ -42,8 +41,8 @@ export function resolveLaunchPaths(
   const args = spec.args.map((text) => {
     if (!isRelativePath(text) || existsSync(path.resolve(cwd, text))) return text;
     const found = findExistingPath(searchDirs, text);
-    // SAFETY: such a node means its own `./data` or `store.db`, and must not write to those of the user.
-    if (isInData && found !== undefined && !isProgramOrConfiguration(found)) {
+    // SAFETY: such a node means its own `./data` or `nodes.conf`, and must not write to those of the user.
+    if (isInData && found !== undefined && !isProgram(found)) {
       missing.push(
         `${text} is relative to the node's data directory; to use ${found}, pass that path`,
       );
@@ -79,7 +78,7 @@ export function requireExistingPath(
   });
 }
 
-function isProgramOrConfiguration(file: string): boolean {
+function isProgram(file: string): boolean {
   return PROGRAM_FILE_PATTERN.test(file) && statSync(file).isFile();
 }
 
