@@ -212,7 +212,9 @@ export class LivenessChecker {
 
   #updateRelief(): void {
     const { clock, timeoutNs } = this.#options;
-    const countStalls = (share: number): number => this.#listStalls(share * timeoutNs).length;
+    const countStalls = (share: number): number =>
+      this.#listStalls(share * timeoutNs).length +
+      (this.#findLongRefusal(share * timeoutNs) === undefined ? 0 : 1);
     const isDue = clock.now() < this.#overloadedUntilNs || countStalls(RELIEF.fromShare) > 0;
     this.#isRelieving = isDue && countStalls(RELIEF.toShare) === 0;
   }

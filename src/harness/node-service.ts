@@ -11,6 +11,8 @@ interface Service {
   /** The operations up to the last success, and the role that the node then reported. */
   readonly before: { ok: number; failed: number; role: string | undefined };
   turns: number;
+  /** The number of all successes minus that of all failures. */
+  balance: number;
   refusal: Refusal | undefined;
 }
 
@@ -22,6 +24,8 @@ export interface Refusal {
   readonly count: number;
   readonly error: string;
   readonly isBeyondChance: boolean;
+  /** The balance of each node at the first failure. */
+  readonly balances: ReadonlyMap<Service, number>;
 }
 
 /**
@@ -44,9 +48,11 @@ export class NodeServiceTracker {
     const service = getOrCreate(this.#services, node, (): Service => ({
       before: { ok: 0, failed: 0, role: undefined },
       turns: 0,
+      balance: 0,
       refusal: undefined,
     }));
     const { before, refusal } = service;
+    service.balance += completion.type === 'ok' ? 1 : -1;
     if (completion.type !== 'ok') {
       const { sinceNs = invokedNs, count = 0 } = refusal ?? {};
       const rate = (before.failed + 1) / (before.ok + before.failed + 1);
@@ -59,6 +65,8 @@ export class NodeServiceTracker {
         count: count + 1,
         error,
         isBeyondChance,
+        balances:
+          refusal?.balances ?? new Map(this.#services.values().map((one) => [one, one.balance])),
       };
       return;
     }
@@ -93,7 +101,10 @@ export class NodeServiceTracker {
     );
   }
 
+  /** An overloaded store fails on all nodes, so another node must have served most of its operations meanwhile. */
   listRefusals(): readonly Refusal[] {
-    return this.listServingNodes().flatMap((node) => this.#services.get(node)?.refusal ?? []);
+    return this.listServingNodes()
+      .flatMap((node) => this.#services.get(node)?.refusal ?? [])
+      .filter(({ balances }) => balances.entries().some(([other, then]) => other.balance > then));
   }
 }

@@ -206,6 +206,17 @@ test.each([
   },
 );
 
+test('a node that recovers under a reduced load has not stalled', async () => {
+  let [last, isOverloaded] = [0, true];
+  const { stalls } = await run(({ node, second }) => {
+    if (node !== 'n2') return false;
+    isOverloaded &&= second < 3 || second - last < 0.3;
+    last = second;
+    return second > 3 && isOverloaded && FAIL;
+  });
+  expect([stalls, isOverloaded]).toEqual(['', false]);
+});
+
 test('a trial stops at a stall', async () => {
   const { endedEarly } = await run(({ second }) => second > 2 && HANG, {
     stopsAtStall: true,
