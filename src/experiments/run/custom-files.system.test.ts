@@ -137,7 +137,7 @@ test('a fault that throws is healed, and the error names its line', () => {
 
 test('a node that a declared fault ends is started again', () => {
   using project = new ScratchProject();
-  const { exit, unexpectedExits } = runFault(
+  const { exit, unexpectedExits, notes } = runFault(
     project,
     `effects: ['may-crash-node'],
     async inject({ nodes }) {
@@ -149,6 +149,7 @@ test('a node that a declared fault ends is started again', () => {
     }`,
   );
   expect([exit, unexpectedExits]).toEqual([0, []]);
+  expect(notes).toContainEqual(expect.stringContaining('n1 exited during the fault ./fault.mjs'));
 });
 
 const INVARIANT = `import assert from 'node:assert/strict';

@@ -321,6 +321,7 @@ async function executeOnCluster(
           clock,
           signal,
           print,
+          recordNote,
           hasViolation: () =>
             checker.current.hasViolation === true ||
             checker.workloads?.some((one) => one.checker.hasViolation) === true,

@@ -19,6 +19,8 @@ import { withInstanceRestarts } from '../../clusters/service/instance-restarter.
 
 export interface StartClusterOptions extends Omit<LaunchContext, 'faults' | 'uses'> {
   readonly config: RunConfig;
+  /** Adds a note to the result of the run. */
+  readonly recordNote: (text: string) => void;
 }
 
 /** Starts or connects to the cluster, and attaches the fault scripts of the plan. */
@@ -42,7 +44,8 @@ export async function startCluster(options: StartClusterOptions): Promise<Cluste
     clusterKind.serviceRoles?.includes(CLIENTS_ROLE) !== true &&
     plan.some((one) => disturbsClients(nemeses, one));
   const linked = await withRoleLinks(launched, assignRoles(target.roles, launched), proxiesClients);
-  const baseCluster = absorbing.length === 0 ? linked : withExplainedExits(linked, absorbing);
+  const baseCluster =
+    absorbing.length === 0 ? linked : withoutAbsorbedExits(linked, absorbing, options);
   const cluster = clusterKind.startsNodes
     ? withRestarts(withAdminOperations(withDataCorruption(baseCluster, parts), parts), parts)
     : baseCluster;
@@ -71,7 +74,11 @@ function disturbsClients(nemeses: RunConfig['nemeses'], { kind, shape }: Planned
   return effects?.includes('disturbs-clients') === true;
 }
 
-function withExplainedExits(cluster: Cluster, nemeses: readonly Nemesis[]): Cluster {
+function withoutAbsorbedExits(
+  cluster: Cluster,
+  nemeses: readonly Nemesis[],
+  { recordNote }: StartClusterOptions,
+): Cluster {
   return extendCluster(cluster, {
     onUnexpectedExit: (listener) =>
       cluster.onUnexpectedExit((exit) => {
@@ -80,7 +87,11 @@ function withExplainedExits(cluster: Cluster, nemeses: readonly Nemesis[]): Clus
           exit.explainedBy === undefined
             ? nemeses.find((one) => one.absorbExit?.(exit.node))
             : undefined;
-        listener(cause === undefined ? exit : { ...exit, explainedBy: `the fault ${cause.kind}` });
+        if (cause === undefined) listener(exit);
+        else
+          recordNote(
+            `note: ${exit.node} exited during the fault ${cause.kind}, which may end nodes`,
+          );
       }),
   });
 }
