@@ -28,6 +28,11 @@ async function operations(text: string, target = 'raft'): Promise<readonly unkno
   ]);
 }
 
+test('a benchmark keeps the link proxies of a target that needs them', async () => {
+  const { run } = await readBenchConfig({ ...FLAGS, target: 'patroni' });
+  expect(run.hasDirectLinks).toBe(false);
+});
+
 test('gong bench defaults to three directly linked nodes, 1, 16 and 64 connections, and a baseline', async () => {
   const config = await readBenchConfig(FLAGS);
   expect(config).toMatchObject({ connections: [1, 16, 64], hasCeiling: true });

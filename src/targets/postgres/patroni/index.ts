@@ -61,8 +61,7 @@ function failoverWeaknesses(
 
 /** Creates the Patroni target. Each node runs PostgreSQL, Patroni and an etcd member. */
 export function makePatroniTarget(): Target {
-  // A service cannot name Patroni in `uses`, because its URL would not follow a failover.
-  const { asServer: _, ...target } = makeSqlTarget({
+  const target = makeSqlTarget({
     ...PG_COMPATIBLE_SYSTEM_BASE,
     name: 'patroni',
     portDefault: 5432,
@@ -116,7 +115,16 @@ export function makePatroniTarget(): Target {
     // Patroni restarts a crashed server, so only the log shows the crash.
     fatalPatterns: [...FATAL_LOG_PATTERNS, /was terminated by signal (4|6|7|8|11):/],
   });
-  return { ...target, needsLinkProxies: true };
+  return adaptSqlTarget(target);
+}
+
+/** A service cannot name Patroni in `uses`, because its URL would not follow a failover. */
+function adaptSqlTarget({ asServer: _, ...target }: Target): Target {
+  return {
+    ...target,
+    needsLinkProxies: true,
+    withSettings: (...run) => adaptSqlTarget(target.withSettings?.(...run) ?? target),
+  };
 }
 
 /** The term is PostgreSQL's timeline, which grows with each promotion. */
