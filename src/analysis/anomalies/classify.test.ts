@@ -254,3 +254,18 @@ test('keys left unclassified when the budget expires get the anomaly kind `other
   );
   expect(violations).toMatchObject([{ kind: 'other', count: 300 }]);
 });
+
+test.each([
+  ['n1', 'stale-or-lost'],
+  ['n2', 'stale-read'],
+])('a key that n1 lacks while %s concurrently reads its value is %s', async (node, kind) => {
+  const { events } = buildSequentialHistory([write(1), read(1, node), read(null)]);
+  // The read of the value completes last.
+  const overlapping = [0, 1, 2, 4, 5, 3].map((at, index) => ({
+    ...events[at]!,
+    process: Math.floor(at / 2),
+    index,
+    time: index,
+  }));
+  expect(await classifyEvents('register', overlapping, {})).toMatchObject([{ kind }]);
+});

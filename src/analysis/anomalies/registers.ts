@@ -94,7 +94,9 @@ export function findRegisterViolations(
     // The first write that replaced the value shows for how long the value had been stale.
     const first = firstOverwrite.highestBefore(-appliedBy);
     const shown = first !== undefined && first.operation.return < operation.invoke ? first : missed;
-    const isSeenLater = lastSeenOf(missed) > operation.return;
+    const isSeenLater =
+      lastSeenOf(missed) > operation.return &&
+      !(source === undefined && mayFollowRemoval(operation, missed));
     const kind = !isRead(operation) ? 'lost-update' : isSeenLater ? 'stale-read' : 'stale-or-lost';
     evidence.addViolation(kind, operation, predicate, {
       missed: shown.operation,
@@ -111,6 +113,19 @@ export function findRegisterViolations(
 
 function lastSeenOf({ lastObserver }: WriteWithObservers): number {
   return lastObserver?.return ?? -1;
+}
+
+function serverOf({ servedBy, node }: Operation): string | undefined {
+  return servedBy ?? node;
+}
+
+/** Whether one server may have served all observers of a write, then dropped the key, and then served `read`. */
+function mayFollowRemoval(read: Operation, { observers }: WriteWithObservers): boolean {
+  const server = serverOf(read);
+  return (
+    server !== undefined &&
+    observers.every((one) => one.invoke < read.return && serverOf(one) === server)
+  );
 }
 
 /** Returns the operations that prove that a write had taken effect before `later` began. */
@@ -136,7 +151,6 @@ function isWriteRolledBack(
   if (write.operation.outcome === 'ok' || lastSeenOf(write) > observer.return) return false;
   if (!isRead(observer) || gone.has(write.operation)) return true;
   // The write may have been committed, and only the node that missed it may lag.
-  const serverOf = ({ servedBy, node }: Operation): string | undefined => servedBy ?? node;
   return !evidence.hasWeakReads && write.observers.some((o) => serverOf(o) === serverOf(observer));
 }
 
