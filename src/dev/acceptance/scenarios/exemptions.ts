@@ -91,7 +91,7 @@ export const exemptions: Scenario = {
       6,
     );
     const summary = read(`${crashed.directory}/summary.md`);
-    must(summary.includes('exit.mjs was active'), summary);
+    must(summary.includes('exited during the fault ./exit.mjs'), summary);
     for (const file of ['summary.md', 'junit.xml'])
       must(
         read(`${crashed.directory}/${file}`).includes('may go unnoticed'),
