@@ -261,11 +261,10 @@ test.each([
 ])('a key that n1 lacks while %s concurrently reads its value is %s', async (node, kind) => {
   const { events } = buildSequentialHistory([write(1), read(1, node), read(null)]);
   // The read of the value completes last.
-  const overlapping = [0, 1, 2, 4, 5, 3].map((at, index) => ({
-    ...events[at]!,
-    process: Math.floor(at / 2),
-    index,
-    time: index,
-  }));
+  const overlapping = [0, 1, 2, 4, 5, 3].flatMap((at, index) =>
+    events
+      .slice(at, at + 1)
+      .map((event) => ({ ...event, process: Math.floor(at / 2), index, time: index })),
+  );
   expect(await classifyEvents('register', overlapping, {})).toMatchObject([{ kind }]);
 });

@@ -119,12 +119,14 @@ export function makePatroniTarget(): Target {
 }
 
 /** A service cannot name Patroni in `uses`, because its URL would not follow a failover. */
-function adaptSqlTarget({ asServer: _, ...target }: Target): Target {
-  return {
+function adaptSqlTarget(target: Target): Target {
+  const adapted = {
     ...target,
     needsLinkProxies: true,
     withSettings: (...run) => adaptSqlTarget(target.withSettings?.(...run) ?? target),
-  };
+  } satisfies Target;
+  delete adapted.asServer;
+  return adapted;
 }
 
 /** The term is PostgreSQL's timeline, which grows with each promotion. */
