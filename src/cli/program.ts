@@ -160,7 +160,10 @@ function addStoredRunCommands({ program, setExit }: CommandContext): void {
     .command('remove-keys')
     .description('remove the keys that stored runs and benchmarks wrote to a running cluster')
     .argument('<dirs...>', 'directories of results, such as results/latest, or of all results')
-    .option('--endpoints <urls>', 'comma-separated node URLs, if they have changed since the run')
+    .option(
+      '--endpoints <urls>',
+      'comma-separated node URLs or env:NAME, if they have changed since the run',
+    )
     .option('--dry-run', 'print the prefixes and endpoints, and remove nothing')
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)

@@ -220,6 +220,16 @@ export interface ClusterAccessArgs {
   readonly kubeconfig: string | undefined;
 }
 
+/** The result of `Target.acceptEndpoints`. */
+export interface AcceptedEndpoints {
+  /** The URLs that the target's other methods receive. They hold no secret. */
+  readonly urls: readonly string[];
+  /** Names each part of a URL that has no effect. */
+  readonly warnings: readonly string[];
+  /** The settings whose defaults do not apply to these URLs, and which the results therefore omit. */
+  readonly replacedSettings?: readonly string[];
+}
+
 /** The arguments of `Target.readServerSettings`. */
 export interface ReadServerSettingsArgs {
   readonly endpoints: readonly string[];
@@ -495,6 +505,17 @@ export interface Target {
     endpoints?: readonly string[],
     isUserConfigured?: boolean,
   ): Target;
+  /**
+   * Checks the URLs of `--endpoints`, which may name variables: see `src/lib/endpoint.ts`. Without this
+   * method, a built-in target takes only addresses without TLS, and a user's client takes any URL.
+   *
+   * @param settings - the settings that the user passed
+   * @throws UserError (`usage`) for a URL that asks for something that the clients cannot do
+   */
+  acceptEndpoints?(
+    urls: readonly string[],
+    settings: Readonly<Record<string, string>>,
+  ): AcceptedEndpoints;
   /**
    * Loads the credentials for a running cluster, and returns its URLs. Returns undefined if Gong
    * starts the nodes. Only a target with this method accepts `--kubeconfig`.

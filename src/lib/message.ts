@@ -5,6 +5,7 @@
  */
 import { usageError } from './failure-message.ts';
 import type { UserError } from './user-error.ts';
+import { hideSecrets } from './secrets.ts';
 
 export const LINE_BYTES_MAX: number = 8 * 1024 ** 2;
 /** The `src` of requests that belong to no client. */
@@ -163,7 +164,8 @@ export function handshakeError(
   });
 }
 
-function shorten(text: string): string {
+function shorten(output: string): string {
+  const text = hideSecrets(output);
   const [line = ''] = text.slice(0, SHOWN_CHARACTERS_MAX).split('\n', 1);
   return line.length < text.trimEnd().length ? `${line}…` : line;
 }

@@ -117,7 +117,7 @@ async function expectExactRemoval({ url, target, footprint, invoke }: Server): P
 }
 
 async function execute(url: string, wire: SqlDriverAndDialect, sql: string, user = 'gong') {
-  const login = { user, database: 'gong', password: '', hasTls: false };
+  const login = { user, database: 'gong', password: '' };
   using connection = new SqlConnection({ url, portDefault: 0, wire, login });
   await connection.runInSession(timeoutNs, (query) => query(sql));
 }

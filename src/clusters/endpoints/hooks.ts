@@ -22,6 +22,7 @@ import {
   killGroup,
   type ScriptResult,
 } from './script-call.ts';
+import { addressOf } from '../../lib/endpoint.ts';
 
 export interface HooksOptions {
   /** The paths of all fault scripts, as the user passed them. */
@@ -69,7 +70,7 @@ export class FaultScriptRunner implements FaultScriptControl, AsyncDisposable {
     const { cluster, scripts, seed, limitNs, logFile } = options;
     const env = {
       GONG_NODES: cluster.nodes.join(','),
-      GONG_ENDPOINTS: cluster.nodes.map((node) => cluster.url(node)).join(','),
+      GONG_ENDPOINTS: cluster.nodes.map((node) => addressOf(cluster.url(node))).join(','),
       GONG_SEED: seed,
       ...(isInsideNamespaces() && { GONG_NETNS_PID: String(process.pid) }),
     };

@@ -39,6 +39,18 @@ export const ENVIRONMENT_VARIABLES: readonly EnvironmentVariables[] = [
     about: 'The password of a MariaDB, MySQL or TiDB server that the target does not launch',
   },
   {
+    names:
+      'PGHOST PGPORT PGUSER PGDATABASE PGOPTIONS PGCHANNELBINDING PGSSLMODE PGSSLROOTCERT PGSSLCERT PGSSLKEY PGSSLCRL PGSSLNEGOTIATION'.split(
+        ' ',
+      ),
+    about: 'The defaults of a PostgreSQL URL in `--endpoints env:NAME`, as in libpq',
+    isIndirect: true,
+  },
+  {
+    names: ['REDISCLI_AUTH'],
+    about: 'The password of a Redis or Valkey endpoint whose URL has none',
+  },
+  {
     names: ['ETCDCTL_PASSWORD'],
     about: 'The password of `etcd.user`, unless `etcd.passwordFile` is set',
   },

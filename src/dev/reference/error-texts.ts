@@ -594,13 +594,17 @@ export const ERROR_TEXTS: ErrorTexts = {
     'correct the setting; the settings user, database and tls need --endpoints or --compose',
   ],
   E467: [
-    'a SQL server denied access',
-    "set the target's user and database with --set, and put the password into PGPASSWORD or MYSQL_PWD; the user must be able to create tables",
+    'a SQL or Redis server denied access',
+    'correct the user, password, database or TLS mode in the URL or the settings; a SQL user must be able to create tables',
   ],
   E469: ['PostgreSQL replication needs a standby, but the run has one node'],
   E484: [
-    'the URL of a SQL endpoint has a path or a query',
-    'pass only the host and the port, and select the database and TLS with --set',
+    'the URL of an endpoint is missing or malformed, or asks for something that the target cannot do',
+    'correct the URL as the message describes; a URL with a login belongs in a variable, for --endpoints env:NAME',
+  ],
+  E485: [
+    'the TLS handshake with a server failed, or only one side uses TLS',
+    'correct the TLS mode, the CA file or the host in the URL',
   ],
   E500: [
     'the target does not offer or guarantee the level of --isolation',

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { recordEvents } from '../../dev/testing/events.ts';
 import { explainError } from '../../lib/failure-message.ts';
 import { httpResponse, startRawServer } from '../../targets/testing/raw-server.ts';
@@ -64,6 +64,18 @@ test('every run below a directory is removed once, and a dry run removes nothing
   write('hunts/a/key-locations.jsonl', toLine(1) + toLine(4));
   expect(await remove({ dryRun: true })).toEqual({ exit: 0, errors: [], deleted: [] });
   expect(await remove()).toEqual({ exit: 0, errors: [], deleted: [1, 2, 4].map(prefixOf) });
+});
+
+test('a variable is read again, and a new address in it needs a confirmation', async () => {
+  const { url, store, remove } = await setUp();
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const config = { endpoints: ['http://127.0.0.1:1'], endpointVariables: ['STORE_URL'] };
+  store('run/a', { keyPrefix: prefixOf(1), ...config });
+  expect((await remove()).errors[0]?.what).toContain('STORE_URL is not set');
+  vi.stubEnv('STORE_URL', url);
+  const refusal = { exit: 64, errors: [{ code: 'GONG-E913' }], deleted: [] };
+  expect(await remove()).toMatchObject(refusal);
+  expect(await remove({ endpoints: 'env:STORE_URL' })).toMatchObject({ deleted: [prefixOf(1)] });
 });
 
 test.each(['', 'gong-', 'app/', 'gong-settings-', `${prefixOf(1)}*`, 'gong-mya00000c0ffe%-'])(

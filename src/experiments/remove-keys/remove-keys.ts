@@ -1,5 +1,6 @@
 import type { Footprint } from '../../contracts/footprint.ts';
 import { SECOND } from '../../lib/duration.ts';
+import { addressOf, describeEndpoint, entryOf } from '../../lib/endpoint.ts';
 import { EXIT, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf, usageError } from '../../lib/failure-message.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
@@ -14,7 +15,7 @@ import {
   sendResult,
   sendText,
 } from '../control.ts';
-import { readEndpoints } from '../run/endpoints-flag.ts';
+import { acceptEndpoints, readEndpoints } from '../run/endpoints-flag.ts';
 import { formatCommands } from '../run/full-store.ts';
 import { findStoredRuns, type StoredRun } from './stored-runs.ts';
 
@@ -58,12 +59,11 @@ export async function removeStoredKeys(
   const recoveries = new Set<string>();
   for (const run of runs) {
     try {
-      const urls = given ?? readEndpoints({ endpoints: run.endpoints.join() }) ?? [];
-      const footprint = loadFootprint(run, urls);
+      const { footprint, urls } = loadFootprint(run, given);
       const keys = flags.dryRun === true ? undefined : await removeKeys(footprint, run, urls);
       const count = keys === undefined ? 'the keys' : plural(keys, 'key');
       const action = flags.dryRun === true ? 'would remove' : 'removed';
-      const line = `${action} ${count} with the prefix ${run.keyPrefix} from ${urls.join()}`;
+      const line = `${action} ${count} with the prefix ${run.keyPrefix} from ${urls.map(describeEndpoint).join()}`;
       sendText(control, `${escapeToOneLine(line)}\n`);
       removed.push({ keyPrefix: run.keyPrefix, keys: keys ?? null });
       const commands = (keys ?? 0) > 0 ? footprint.listRecoveryCommands(urls) : [];
@@ -83,9 +83,13 @@ export async function removeStoredKeys(
 /**
  * Configures the built-in target as the run did. No file of the user is loaded.
  *
+ * @param given - the endpoints that replace the recorded ones
  * @throws UserError (`usage`): GONG-E913, and the errors of the target's settings
  */
-function loadFootprint(run: StoredRun, urls: readonly string[]): Footprint {
+function loadFootprint(
+  run: StoredRun,
+  given: readonly string[] | undefined,
+): { readonly footprint: Footprint; readonly urls: readonly string[] } {
   const { keyPrefix, config, source } = run;
   const refuse = (why: string, fix: string): Error =>
     usageError({ code: 'GONG-E913', what: `cannot remove the keys of ${source}`, why, fix });
@@ -105,9 +109,22 @@ function loadFootprint(run: StoredRun, urls: readonly string[]): Footprint {
     return typeof value === 'string' && value !== '' ? [[name, value]] : [];
   });
   const resolved = target?.resolveSettings(Object.fromEntries(settings)) ?? {};
+  const recorded = run.endpoints.map(entryOf).join();
+  const listed = given ?? readEndpoints({ endpoints: recorded }) ?? [];
+  const isOpaque = target === undefined || run.footprint?.isRemovable === false;
+  const urls = isOpaque
+    ? []
+    : acceptEndpoints({ target, isUserTarget: false }, listed, resolved).urls;
+  const moved = urls.find((url, i) => addressOf(url) !== addressOf(run.endpoints[i] ?? ''));
+  // Another server would have no keys of the run, and their removal would seem to succeed.
+  if (given === undefined && moved !== undefined)
+    throw refuse(
+      `the run used ${run.endpoints.map(describeEndpoint).join()}, but a variable now names ${addressOf(moved)}`,
+      `restore the variable, or confirm the new address with --endpoints ${recorded}`,
+    );
   const { footprint } = target?.withSettings?.(resolved, urls) ?? target ?? {};
   // A target file may have the name of a built-in target, but its own layout of the keys.
-  if (footprint?.removeKeys !== undefined && run.footprint?.isRemovable !== false) return footprint;
+  if (footprint?.removeKeys !== undefined && !isOpaque) return { footprint, urls };
   throw refuse(
     `Gong does not know how ${run.target} stores them`,
     `remove the keys that start with ${keyPrefix} with the store's own tools`,

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
+import { withVariable } from '../../lib/endpoint.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { formatLiveRunIdleTime, readRunRecord } from '../../report/record.ts';
@@ -17,6 +18,7 @@ import { parseStoredArgs } from '../../lib/options/command-line.ts';
 /** A run that wrote to a running cluster. */
 export interface StoredRun extends KeyLocation {
   readonly keyPrefix: string;
+  /** See `src/lib/endpoint.ts`. */
   readonly endpoints: readonly string[];
   /** The file that names the prefix. */
   readonly source: string;
@@ -79,14 +81,15 @@ function toStoredRun(
   { target, config, footprint }: KeyLocation,
   source: string,
 ): StoredRun | undefined {
-  const { keyPrefix, endpoints } = config;
+  const { keyPrefix, endpoints, endpointVariables } = config;
   if (typeof keyPrefix !== 'string' || !Array.isArray(endpoints)) return undefined;
+  const variables = Array.isArray(endpointVariables) ? endpointVariables : [];
   return {
     target,
     config,
     footprint,
     keyPrefix,
-    endpoints: endpoints.map(String),
+    endpoints: endpoints.map((url, i) => withVariable(String(url), variables[i]?.toString())),
     source,
     isLive: false,
   };

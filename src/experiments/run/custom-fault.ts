@@ -17,6 +17,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { formatError, formatValue } from '../../targets/file/error-text.ts';
 import { type UserCodeBoundary, UserCodeTimeoutError } from '../../targets/file/user-code.ts';
 import { CustomFaultControls } from './custom-controls.ts';
+import { addressOf } from '../../lib/endpoint.ts';
 
 const POLL_INTERVAL_NS = 50 * MILLISECOND;
 /** A replay starts the fault at its recorded time, at which an election may be in progress. */
@@ -70,7 +71,7 @@ export class CustomFault implements ActiveFault {
     const { roles } = run.view();
     this.#nodes = run.cluster.nodes.map((id) => {
       const role = roles?.[id]?.name;
-      return { id, url: run.cluster.url(id), ...(role !== undefined && { role }) };
+      return { id, url: addressOf(run.cluster.url(id)), ...(role !== undefined && { role }) };
     });
     const seed = getField(value, 'seed');
     this.#random = makeRandom(typeof seed === 'string' ? seed : run.planned.seed);

@@ -1,6 +1,7 @@
 import type { Manifest } from '../../results/manifest.ts';
 import { workloads } from '../../../workloads/index.ts';
 import { TARGETS } from '../../targets/index.ts';
+import { listEndpointVariables } from './endpoints-flag.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
 import {
   type OptionName,
@@ -24,6 +25,7 @@ const RECORDED_ELSEWHERE: readonly OptionName[] = [
 
 /** Returns the effective value of every option, for `manifest.json`. */
 export function collectEffectiveSettings(flags: RunFlags, config: RunConfig): Manifest['config'] {
+  const endpointVariables = listEndpointVariables(flags);
   return {
     ...omitOptions(flags, [...RECORDED_ELSEWHERE, ...listOptionsAffecting('invocation')]),
     concurrency: config.load.concurrency,
@@ -43,6 +45,7 @@ export function collectEffectiveSettings(flags: RunFlags, config: RunConfig): Ma
     maxDisk: flags.maxDisk ?? null,
     endpoints: null,
     ...config.clusterKind.recordedSettings,
+    ...(endpointVariables.some((name) => name !== null) && { endpointVariables }),
     keyPrefix: config.keyPrefix ?? null,
     ...collectTargetSettings(config),
   };

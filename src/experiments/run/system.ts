@@ -29,7 +29,12 @@ import { selectClusterKind } from './cluster-kinds/index.ts';
 import type { ClusterKind } from './cluster-kinds/kind.ts';
 import { adaptKindToTarget } from './cluster-kinds/local.ts';
 import { loadDeclaredFaults } from './custom-nemesis.ts';
-import { NODE_COUNT_MAX, readEndpoints, resolveEndpoints } from './endpoints-flag.ts';
+import {
+  acceptEndpoints,
+  NODE_COUNT_MAX,
+  readEndpoints,
+  resolveEndpoints,
+} from './endpoints-flag.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, parseIntegerFlag, requireOneOf, splitSetting } from './flag-values.ts';
 import { findTarget, type FoundTarget } from './find-target.ts';
@@ -105,8 +110,10 @@ export async function loadSystemUnderTest(
   const found = await findTarget(flags, requested, createPlantedBugTarget(defect));
   const { target, isUserTarget } = found;
   const given = Object.fromEntries(flags.set.map(splitSetting));
-  const endpoints = await resolveEndpoints(flags, target, { endpoints: listed, settings: given });
-  // Only the target can find the endpoints in a kubeconfig file.
+  const accepted = listed && acceptEndpoints(found, listed, given);
+  const request = { endpoints: accepted?.urls, settings: given };
+  const endpoints = await resolveEndpoints(flags, target, request);
+  // Only the target can complete the endpoints, or find them in a kubeconfig file.
   const selected = endpoints === listed ? requested : await selectClusterKind(flags, endpoints);
   const clusterKind = adaptKindToTarget(selected, target);
   requireLaunchableTarget(flags, clusterKind, found);
@@ -115,7 +122,7 @@ export async function loadSystemUnderTest(
   const explicitSettings = applyIsolationFlag(target, given, flags.isolation);
   const resolved = Object.entries(
     target.resolveSettings({ ...clusterKind.impliedSettings, ...explicitSettings }),
-  );
+  ).filter(([name]) => name in given || accepted?.replacedSettings?.includes(name) !== true);
   const settings = Object.fromEntries(
     resolved.map(([name, value]) => [name, fromServers[name] ?? value]),
   );
@@ -173,6 +180,7 @@ export async function loadSystemUnderTest(
     explicitSettings,
     settingWarnings: [
       ...describeUntestedRelease(found, clusterKind),
+      ...(accepted?.warnings ?? []),
       ...describeUnappliedSettings(ready, Object.keys(given), flags),
     ],
     serverSettings,

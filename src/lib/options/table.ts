@@ -120,7 +120,7 @@ export const RUN_OPTIONS = {
   endpoints: {
     value: '<urls>',
     affects: 'store',
-    help: 'test a running cluster instead of starting one: comma-separated node URLs',
+    help: 'test a running cluster instead of starting one: comma-separated node URLs, or env:NAME for a URL with a login in that variable',
   },
   kubeconfig: {
     value: '<file>',

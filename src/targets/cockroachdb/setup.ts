@@ -10,7 +10,7 @@ import { KV_TABLE_NAME, type QueryFunction, type SqlIsolationLevel } from '../sq
 
 export const HISTORICAL_READ_AGE_SECONDS = 1;
 
-const ROOT_LOGIN = { user: 'root', database: 'defaultdb', password: '', hasTls: false };
+const ROOT_LOGIN = { user: 'root', database: 'defaultdb', password: '' };
 const ATTEMPT_TIMEOUT_NS = 60 * SECOND;
 
 /** Each statement can be repeated. */

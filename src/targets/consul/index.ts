@@ -15,6 +15,7 @@ import { CONSUL_FOOTPRINT } from './footprint.ts';
 import { consulContainerSpec, consulLaunchSpec, hasGrpcTlsPort } from './launch.ts';
 import { SESSION_TTL_SECONDS_MIN } from './locks.ts';
 import { consulSettings } from './settings.ts';
+import { acceptAddresses } from '../endpoints/address-only.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
@@ -25,6 +26,7 @@ export function makeConsulTarget(): Target & LaunchableTarget {
   let sessionSecondsMin: number = SESSION_TTL_SECONDS_MIN.default;
   return {
     name: 'consul',
+    acceptEndpoints: (urls) => acceptAddresses('consul', urls, { tlsScheme: 'https' }),
     asServer: { formatUrl: (address) => `http://${address}` },
     standardPorts: { client: 8500, others: [53, 8300, 8301, 8302, 8400, 8502, 8503, 8600] },
     readModes: ['default', 'consistent', 'stale'],

@@ -67,7 +67,7 @@ function readUserAndPassword({ user: name, passwordFile }: EtcdSettings): User |
   );
 }
 
-const CREDENTIALS_HINT =
+export const CREDENTIALS_HINT: string =
   'pass --set etcd.user=NAME, with the password in the environment variable ' +
   `${PASSWORD_ENV_VAR} or in --set etcd.passwordFile=FILE`;
 

@@ -15,6 +15,7 @@ import { readMetric } from '../http/metrics.ts';
 import {
   type EtcdCredentials,
   anonymousCredentials,
+  CREDENTIALS_HINT,
   readCredentials,
   explainAccessError,
 } from './access.ts';
@@ -40,6 +41,7 @@ import { unsyncedWeakness } from '../unsynced-weakness.ts';
 import { LockServiceClient } from './lock-service.ts';
 import { makeMaintenanceFaults } from './maintenance.ts';
 import { SECOND } from '../../lib/duration.ts';
+import { acceptAddresses } from '../endpoints/address-only.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
@@ -83,6 +85,8 @@ export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls())
     grpc === undefined && access.user === undefined && access.tls === undefined;
   return {
     name: 'etcd',
+    acceptEndpoints: (urls) =>
+      acceptAddresses('etcd', urls, { tlsScheme: 'https', loginFix: CREDENTIALS_HINT }),
     asServer: { formatUrl: (address) => `http://${address}` },
     standardPorts: { client: 2379, others: [2380, 2381] },
     readModes: ['linearizable', 'serializable'],

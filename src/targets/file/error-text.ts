@@ -1,3 +1,5 @@
+import { hideSecrets } from '../../lib/secrets.ts';
+
 /** The maximum length of an error in a history, because a store may respond with a whole page. */
 const ERROR_LENGTH_MAX = 300;
 const JOINED_LENGTH_MAX = 1500;
@@ -14,13 +16,13 @@ export function formatError(error: unknown, shorten: (text: string) => string = 
 
 /** Returns the first non-empty line, truncated to `ERROR_LENGTH_MAX`. */
 export function firstLine(text: string): string {
-  const [line = ''] = text.trimStart().split('\n', 1);
+  const [line = ''] = hideSecrets(text).trimStart().split('\n', 1);
   return line.length > ERROR_LENGTH_MAX ? `${line.slice(0, ERROR_LENGTH_MAX)}…` : line;
 }
 
 /** Joins all lines, for an error that occurs once: a response in XML or JSON names its cause late. */
 export function joinLines(text: string): string {
-  const line = text.trim().replaceAll(/\s+/g, ' ');
+  const line = hideSecrets(text).trim().replaceAll(/\s+/g, ' ');
   return line.length > JOINED_LENGTH_MAX ? `${line.slice(0, JOINED_LENGTH_MAX)}…` : line;
 }
 

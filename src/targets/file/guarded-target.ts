@@ -9,6 +9,7 @@ import type {
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { UnparsedSettingValues } from '../define-settings.ts';
+import { revealUrl } from '../endpoints/url.ts';
 import { NeverSentError } from '../http/http-client.ts';
 import { redirectTargets } from '../http/request-context.ts';
 import { isRecord, parseMembers } from '../responses.ts';
@@ -85,14 +86,20 @@ export function wrapWithContractChecks(
         readElectionTimeout(file, settings),
     }),
     probe: (url, timeoutNs, isStrict = false) =>
-      probeNodeStatus(file, { url, role: launcher.roleAt(url), isStrict }, timeoutNs),
+      probeNodeStatus(
+        file,
+        { url: revealUrl(url), role: launcher.roleAt(url), isStrict },
+        timeoutNs,
+      ),
     attach({ settings, priorValue = null }) {
       written.recordPriorValue(priorValue);
       runSettings = settings;
       return { [Symbol.asyncDispose]: async () => {} };
     },
     connect(url, options, nodeUrls) {
-      const connect = () => definition.connect?.(url, { ...options, settings: { ...runSettings } });
+      const revealed = revealUrl(url);
+      const connect = () =>
+        definition.connect?.(revealed, { ...options, settings: { ...runSettings } });
       const diverted = options.isProbe === true ? code.divertErrors() : undefined;
       const client = new ContractCheckingClient(diverted?.boundary ?? code, connect, {
         ...options,

@@ -20,6 +20,7 @@ import {
   resolveOwnSettings,
   splitSettings,
 } from './settings.ts';
+import { acceptAddresses } from '../endpoints/address-only.ts';
 
 const DEFAULT_API_SERVER_COUNT = 3;
 
@@ -49,6 +50,12 @@ export function makeKubernetesTarget(): Target & LaunchableTarget {
 
   const target: Target & LaunchableTarget = {
     name: 'kubernetes',
+    acceptEndpoints: (urls) =>
+      acceptAddresses('kubernetes', urls, {
+        tlsScheme: 'https',
+        usesPath: true,
+        loginFix: 'pass --kubeconfig FILE, or --set kubernetes.tokenFile=FILE',
+      }),
     readModes: ['consistent', 'cached'],
     functions: ['read', 'write', 'cas', 'list', 'watch', 'create', 'update', 'delete'],
     resources: [...RESOURCES_BY_NAME.keys()],

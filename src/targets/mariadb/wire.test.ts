@@ -3,6 +3,7 @@ import { Socket } from 'node:net';
 import { duplexPair } from 'node:stream';
 import { getCACertificates, setDefaultCACertificates, TLSSocket } from 'node:tls';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { loadTls } from '../endpoints/tls.ts';
 import { startRawServer } from '../testing/raw-server.ts';
 import { MYSQL_DRIVER_AND_DIALECT } from './wire.ts';
 
@@ -50,10 +51,11 @@ async function logIn(host: string): Promise<{ error: unknown; hasSentLogin: bool
   const socket = new Socket().on('error', () => {});
   const connect = socket.connect.bind(socket);
   vi.spyOn(socket, 'connect').mockImplementation(() => connect(port, '127.0.0.1'));
-  const login = { host, port, user: 'gong', database: 'gong', password: 'secret', hasTls: true };
+  const tls = loadTls(server.url, { verification: 'name' });
+  const login = { host, port, user: 'gong', database: 'gong', password: 'secret', tls };
   const error = await (
     await MYSQL_DRIVER_AND_DIALECT.loadDriver()
-  )(socket, login).then(
+  )(socket, login, () => socket).then(
     () => undefined,
     (reason: unknown) => reason,
   );

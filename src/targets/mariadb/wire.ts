@@ -1,10 +1,12 @@
-import type { createConnection, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
+import type { createConnection, SslOptions, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
 import {
   type ErrorKind,
   type LoginFunction,
   KV_TABLE_NAME,
   type SqlDriverAndDialect,
 } from '../sql/wire.ts';
+import { offersTls } from './greeting.ts';
+import { MYSQL_TLS_FIXES, readMysqlUrl } from './url.ts';
 
 /**
  * Error numbers that prove that a statement had no effect (MariaDB and TiDB error references).
@@ -38,6 +40,10 @@ let driver: Promise<LoginFunction> | undefined;
 export const MYSQL_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
   scheme: 'mysql',
   passwordVariable: 'MYSQL_PWD',
+  urlSchemes: ['mysql', 'mariadb', 'mysql2'],
+  tlsParameter: 'ssl-mode=REQUIRED',
+  tlsFixes: MYSQL_TLS_FIXES,
+  readUrl: readMysqlUrl,
   // The columns are binary, because text comparisons would ignore case.
   createTable: `CREATE TABLE IF NOT EXISTS ${KV_TABLE_NAME} (k VARBINARY(255) PRIMARY KEY, v LONGBLOB NOT NULL) ENGINE=InnoDB`,
   upsert: `${UPSERT_SQL_PREFIX} VALUES(v)`,
@@ -57,14 +63,15 @@ export const MYSQL_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
 };
 
 function createLoginFunction(connect: typeof createConnection): LoginFunction {
-  return async (socket, { hasTls, allowsScripts = false, ...to }) => {
+  return async (socket, { tls, fallback, allowsScripts = false, ...to }) => {
     socket.connect(to.port, to.host);
     // SAFETY: for an IP address mysql2 gives Node no name to verify. Node then takes the socket's `_host`, which it
     // sets for DNS names only, or else "localhost". A check after the login would come after the password.
     Object.assign(socket, { _host: to.host });
+    const hasTls = tls !== undefined && (fallback === undefined || (await offersTls(socket)));
     const connection = await connect({
       ...to,
-      ...(hasTls ? { ssl: { rejectUnauthorized: true, verifyIdentity: true } } : {}),
+      ...(hasTls && { ssl: tls as SslOptions }),
       stream: socket,
       // The caller enforces its own deadline.
       connectTimeout: 0,

@@ -16,6 +16,7 @@ import {
 import { ProcessWatchdog } from '../../lib/processes/watchdog.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { DriverProcess } from './driver-process.ts';
+import { revealUrl } from '../endpoints/url.ts';
 import { splitUrl } from './status.ts';
 
 /** Several virtual machines may start at once on a busy host. */
@@ -144,9 +145,9 @@ export class DriverPool implements AsyncDisposable {
       type: 'init',
       node_id: node,
       node_ids: nodes,
-      url,
+      url: revealUrl(url),
       ...splitUrl(url),
-      urls: nodes.map((one) => cluster.url(one)),
+      urls: nodes.map((one) => revealUrl(cluster.url(one))),
       read_mode: readMode,
       isolation,
       model,

@@ -27,13 +27,16 @@ const driver = () => (loading ??= import('@nats-io/transport-node'));
  */
 export class Connection implements AsyncDisposable {
   readonly #server: string;
+  readonly #requiresTls: boolean;
   #open: NatsConnection | undefined;
   #dialling: Promise<NatsConnection> | undefined;
   #isDisposed = false;
 
-  /** @param url - such as `nats://127.0.0.1:4222`; the scheme is ignored */
+  /** @param url - such as `nats://127.0.0.1:4222`; the scheme `tls` requires TLS */
   constructor(url: string) {
-    this.#server = new URL(url).host;
+    const { host, protocol } = new URL(url);
+    this.#server = host;
+    this.#requiresTls = protocol === 'tls:';
   }
 
   /** The server's INFO message, or undefined while no connection is open. */
@@ -88,6 +91,7 @@ export class Connection implements AsyncDisposable {
     const { connect } = await driver();
     this.#open = await connect({
       servers: this.#server,
+      ...(this.#requiresTls && { tls: {} }),
       name: 'gong',
       reconnect: false,
       ignoreClusterUpdates: true,

@@ -14,12 +14,14 @@ import { KV_BUCKET_STREAM, QUEUE_STREAM } from './streams.ts';
 import { natsLaunchSpec } from './launch.ts';
 import { describeDelayedSync, natsSettings } from './settings.ts';
 import { unsyncedWeakness } from '../unsynced-weakness.ts';
+import { acceptAddresses } from '../endpoints/address-only.ts';
 
 /** Creates the NATS JetStream target, with a key-value bucket and a stream for queues. */
 export function makeNatsTarget(): Target & LaunchableTarget {
   let streams = new StreamSetupAndLeaderProber();
   return {
     name: 'nats',
+    acceptEndpoints: (urls) => acceptAddresses('nats', urls, { tlsScheme: 'tls' }),
     asServer: { formatUrl: (address) => `nats://${address}` },
     standardPorts: { client: 4222, others: [6222, 7222, 7422, 8222] },
     readModes: ['leader', 'direct'],

@@ -5,7 +5,9 @@ import {
   KV_TABLE_NAME,
   type SqlDriverAndDialect,
 } from '../sql/wire.ts';
+import { logIn, LoginRefusal } from './login.ts';
 import { runPostgresScript } from './script.ts';
+import { POSTGRES_TLS_FIXES, readPostgresUrl } from './url.ts';
 
 /**
  * SQLSTATEs that prove that a statement had no effect (PostgreSQL's manual, appendix A).
@@ -30,23 +32,23 @@ const DEFINITE_ERRORS_BY_SQLSTATE: ReadonlyMap<string, ErrorKind> = new Map([
 
 const UPSERT_SQL_PREFIX = `INSERT INTO ${KV_TABLE_NAME} (k, v) VALUES (?, ?) ON CONFLICT (k) DO UPDATE SET v =`;
 
-const MISSING_PASSWORD_ERROR = new Error(
-  'the server requires a password, but PGPASSWORD is not set',
-);
-
 let driver: Promise<LoginFunction> | undefined;
 
 /** The PostgreSQL wire protocol, which CockroachDB and YugabyteDB also use. */
 export const PG_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
   scheme: 'postgres',
   passwordVariable: 'PGPASSWORD',
+  urlSchemes: ['postgres', 'postgresql', 'cockroachdb'],
+  tlsParameter: 'sslmode=require',
+  tlsFixes: POSTGRES_TLS_FIXES,
+  readUrl: readPostgresUrl,
   createTable: `CREATE TABLE IF NOT EXISTS ${KV_TABLE_NAME} (k TEXT PRIMARY KEY, v TEXT NOT NULL)`,
   upsert: `${UPSERT_SQL_PREFIX} excluded.v`,
   append: `${UPSERT_SQL_PREFIX} ${KV_TABLE_NAME}.v || excluded.v`,
   loadDriver: () => (driver ??= import('pg').then((pg) => createLoginFunction(pg.Client))),
   runScript: runPostgresScript,
   classifyError(error) {
-    if (error === MISSING_PASSWORD_ERROR) return { code: '28P01', kind: 'denied' };
+    if (error instanceof LoginRefusal) return { code: '28P01', kind: 'denied' };
     // Socket errors also have a code, but no severity.
     if (!(error instanceof Error && 'severity' in error && 'code' in error)) return undefined;
     const code = String(error.code);
@@ -68,18 +70,9 @@ export function isYugabyteOutcomeUnknown(error: unknown): boolean {
 }
 
 function createLoginFunction(Driver: typeof Client): LoginFunction {
-  return async (socket, { hasTls, password, allowsScripts = false, ...to }) => {
-    const client = new Driver({
-      ...to,
-      // The driver calls this on demand, and then does not look for a password elsewhere.
-      password: () =>
-        password === '' ? Promise.reject(MISSING_PASSWORD_ERROR) : Promise.resolve(password),
-      ssl: hasTls,
-      // No `application_name` is sent, because PgBouncer passes it on to the clients without one.
-      stream: () => socket,
-    });
-    client.on('error', () => socket.destroy());
-    await client.connect();
+  return async (socket, login, reopen) => {
+    const { allowsScripts = false } = login;
+    const client = await logIn(Driver, socket, login, reopen);
     return {
       async query(sql, parameters = []) {
         if (allowsScripts) return client.query(sql).then(() => ({ value: undefined, matched: 0 }));

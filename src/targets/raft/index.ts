@@ -33,6 +33,7 @@ import { chooseFileCorruption } from './damage.ts';
 import { RAFT_FOOTPRINT } from './footprint.ts';
 import { readMetric } from '../http/metrics.ts';
 import { toHttpRequest } from './requests.ts';
+import { acceptAddresses } from '../endpoints/address-only.ts';
 
 const NODE_ENTRY_POINT_PATH = fileURLToPath(new URL('../../raft/node/main.ts', import.meta.url));
 
@@ -79,6 +80,7 @@ export function makeRaftTarget(
   };
   return {
     name: 'raft',
+    acceptEndpoints: (urls) => acceptAddresses('raft', urls, { tlsScheme: 'https' }),
     readModes: ['linearizable', 'lease', 'stale'],
     functions: SUPPORTED_OPERATION_NAMES,
     hasLeader: true,

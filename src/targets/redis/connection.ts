@@ -1,12 +1,16 @@
 import { connect, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import type { TcpAddress } from '../relay/tcp.ts';
-import { encodeCommand, readReply, type Reply } from './reply.ts';
+import { encodeCommand, isErrorReply, readReply, type Reply } from './reply.ts';
+import { DEFAULT_PORT, findRedisLogin, type RedisLogin } from './url.ts';
 
-const DEFAULT_PORT = 6379;
 /** All sockets read into this buffer, which saves an allocation and a stream event per response. */
 const READ_BUFFER = Buffer.allocUnsafeSlow(64 * 1024);
+
+/** Like redis-cli, Gong continues if the server needs no password. */
+const NO_PASSWORD_PATTERN = /without any password configured|no password is set/;
 
 /** The result of one request. */
 export type RequestResult =
@@ -34,16 +38,27 @@ export class Connection implements AsyncDisposable {
    */
   static #unwritten: Connection[] = [];
   readonly #address: TcpAddress;
+  readonly #login: RedisLogin;
   #socket: Socket | undefined;
+  /** The commands that the socket must still complete before it sends a request. */
+  #loginCommands: (readonly string[])[] = [];
+  #isReady = false;
+  #hasConnected = false;
   /** The start of an incomplete reply. */
   #received: Buffer | undefined;
   #pending: PendingRequest | undefined;
 
-  /** @param url - such as `redis://127.0.0.1:6379`; the scheme is ignored */
-  constructor(url: string) {
+  /** @param url - such as `redis://127.0.0.1:6379` */
+  constructor(url: string, login: RedisLogin = findRedisLogin(url)) {
+    this.#login = login;
     const { hostname, port } = new URL(url);
     const host = hostname.replace(/^\[|\]$/g, '');
     this.#address = { host, port: port === '' ? DEFAULT_PORT : Number(port) };
+  }
+
+  /** Whether a socket has ever connected, and completed any TLS handshake. */
+  get hasConnected(): boolean {
+    return this.#hasConnected;
   }
 
   /** Never rejects. @param deadlineNs - the timeout from now, including the time to connect */
@@ -69,8 +84,7 @@ export class Connection implements AsyncDisposable {
   static #writeAll(this: void): void {
     const connections = Connection.#unwritten;
     Connection.#unwritten = [];
-    for (const one of connections)
-      if (one.#socket?.connecting === false) one.#writePendingRequest();
+    for (const one of connections) if (one.#isReady) one.#writePendingRequest();
   }
 
   #openSocket(): Socket {
@@ -78,19 +92,36 @@ export class Connection implements AsyncDisposable {
       if (isCurrent()) this.#receiveChunk(READ_BUFFER.subarray(0, bytes));
       return true;
     };
-    const socket = connect({
-      ...this.#address,
-      noDelay: true,
-      onread: { buffer: READ_BUFFER, callback },
-    });
+    const { tls } = this.#login;
+    const options = { ...this.#address, onread: { buffer: READ_BUFFER, callback } };
+    const socket = (tls ? connectTls({ ...tls, ...options }) : connect(options)).setNoDelay(true);
+    this.#isReady = false;
+    this.#loginCommands = listLoginCommands(this.#login);
     this.#received = undefined;
     // Ignore events from a socket that has been discarded.
     const isCurrent = (): boolean => this.#socket === socket;
-    socket.once('connect', () => isCurrent() && this.#writePendingRequest());
+    socket.once(tls ? 'secureConnect' : 'connect', () => isCurrent() && this.#continueLogin());
     const fail = (why: string) => isCurrent() && this.#failPendingRequest(why);
     socket.on('error', (error) => fail(error.message || error.name));
     socket.on('close', () => fail('the server closed the connection'));
     return socket;
+  }
+
+  /** SAFETY: the request waits for the login, or it could run as another user or in another database. */
+  #continueLogin(): void {
+    const [command] = this.#loginCommands;
+    this.#hasConnected = true;
+    this.#isReady = command === undefined;
+    if (command === undefined) this.#writePendingRequest();
+    else this.#socket?.write(encodeCommand(command));
+  }
+
+  #receiveLoginReply(reply: Reply): void {
+    const [name] = this.#loginCommands.shift() ?? [];
+    if (!isErrorReply(reply) || NO_PASSWORD_PATTERN.test(reply.refusal))
+      return this.#continueLogin();
+    // The error for an unknown command repeats its arguments.
+    this.#failPendingRequest(`${name}: ${reply.refusal.replace(/, with args .*/s, '')}`);
   }
 
   #writePendingRequest(): void {
@@ -101,7 +132,8 @@ export class Connection implements AsyncDisposable {
   }
 
   #receiveChunk(chunk: Buffer): void {
-    if (this.#pending?.isSent !== true) return this.#failPendingRequest('unsolicited response');
+    if (this.#isReady && this.#pending?.isSent !== true)
+      return this.#failPendingRequest('unsolicited response');
     const received = this.#received === undefined ? chunk : Buffer.concat([this.#received, chunk]);
     const frame = readReply(received);
     this.#received = undefined;
@@ -112,6 +144,7 @@ export class Connection implements AsyncDisposable {
     if (frame === 'malformed') return this.#failPendingRequest('invalid Redis response');
     const isAll = frame.bytes === received.length;
     if (!isAll) return this.#failPendingRequest('the server sent a second response to one request');
+    if (!this.#isReady) return this.#receiveLoginReply(frame.reply);
     this.#settlePendingRequest({ type: 'reply', reply: frame.reply });
   }
 
@@ -128,6 +161,14 @@ export class Connection implements AsyncDisposable {
     clearTimeout(pending?.timer);
     pending?.resolve(exchange);
   }
+}
+
+function listLoginCommands({ user, password, database }: RedisLogin): (readonly string[])[] {
+  const names = user === undefined ? [] : [user];
+  return [
+    ...((user ?? password) === undefined ? [] : [['AUTH', ...names, password ?? '']]),
+    ...(database === 0 ? [] : [['SELECT', String(database)]]),
+  ];
 }
 
 /** Starts a timeout that several commands share. The result returns the remaining nanoseconds. */

@@ -9,11 +9,13 @@ import type {
 import { plural } from '../../lib/text.ts';
 import { BASIC_FOOTPRINT, extendFullStorePattern } from '../footprint.ts';
 import { isKeyOfAnyRun } from '../key-prefix.ts';
+import { requireAccess } from './access.ts';
 import { Connection } from './connection.ts';
 import { parseFields, parseInfo } from './probe.ts';
 import { isErrorReply, type Reply } from './reply.ts';
 import { SENTINEL_HELLO_CHANNEL } from './server-settings.ts';
 import type { RedisVariant } from './settings.ts';
+import { findRedisLogin } from './url.ts';
 
 type Info = ReadonlyMap<string, string>;
 
@@ -30,10 +32,15 @@ const LOAD_COST: LoadCost = {
 /** One step of this size blocks a server for about a millisecond. */
 const SCAN_STEP_KEYS = '1000';
 
-export function makeRedisFootprint(flavor: RedisVariant): Footprint {
+/** @param endpoints - they all have the same database */
+export function makeRedisFootprint(
+  flavor: RedisVariant,
+  endpoints: readonly string[] = [],
+): Footprint {
+  const database = endpoints[0] === undefined ? 0 : findRedisLogin(endpoints[0]).database;
   return {
     ...BASIC_FOOTPRINT,
-    describe: (keyPrefix) => `keys of the database 0 that start with ${keyPrefix}`,
+    describe: (keyPrefix) => `keys of the database ${database} that start with ${keyPrefix}`,
     async findVolatileData(search) {
       for (const url of search.urls) {
         await using server = new Server(url, search.timeoutNs);
@@ -53,11 +60,13 @@ export function makeRedisFootprint(flavor: RedisVariant): Footprint {
 
 class Server implements AsyncDisposable {
   readonly host: string;
+  readonly database: number;
   readonly #connection: Connection;
   readonly #timeoutNs: number;
 
   constructor(url: string, timeoutNs: number) {
     this.host = new URL(url).host;
+    this.database = findRedisLogin(url).database;
     this.#connection = new Connection(url);
     this.#timeoutNs = timeoutNs;
   }
@@ -81,7 +90,7 @@ class Server implements AsyncDisposable {
     return parseInfo(typeof text === 'string' ? text : '');
   }
 
-  /** Yields the keys of the database 0 in steps, and an error if the server refuses `SCAN`. */
+  /** Yields the keys of the connection's database in steps, and an error if the server refuses `SCAN`. */
   async *scan(pattern: string): AsyncGenerator<readonly string[] | Error> {
     let cursor = '0';
     do {
@@ -117,8 +126,8 @@ async function findVolatileKeys(
     finding: `${server.host} has ${keys}, and ${risk.finding}`,
     remedy: risk.remedy,
   });
-  // Gong's clients use only the database 0.
-  const other = databases.find((name) => name !== 'db0');
+  // Gong's clients use only the database of their URL.
+  const other = databases.find((name) => name !== `db${server.database}`);
   if (other !== undefined) return report(`keys in the database ${other.slice('db'.length)}`);
   for await (const keys of server.scan('*')) {
     signal.throwIfAborted();
@@ -209,7 +218,9 @@ async function removeKeys(
   let unreachable: unknown;
   for (const url of urls) {
     await using server = new Server(url, timeoutNs);
-    const info = await server.readInfo().catch((error: unknown) => void (unreachable = error));
+    const info = await requireAccess(url, timeoutNs)
+      .then(() => server.readInfo())
+      .catch((error: unknown) => void (unreachable = error));
     if (info?.get('role') !== 'master') continue;
     let count = 0;
     for await (const keys of server.scan(`${keyPrefix}*`)) {

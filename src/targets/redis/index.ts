@@ -23,12 +23,14 @@ import { readServerSettings } from './server-settings.ts';
 import { arrangeRedisServices } from './services.ts';
 import { findEffectiveFsync, makeRedisSettingsParser } from './settings.ts';
 import type { UnparsedSettingValues } from '../define-settings.ts';
+import { acceptRedisEndpoints } from './url.ts';
 
 /** Creates the Redis or Valkey target: a primary, replicas, and optional Sentinels for failover. */
 export function makeRedisTarget(
   flavor: 'redis' | 'valkey' = 'redis',
   runSettings: UnparsedSettingValues = {},
   isUserConfigured = false,
+  endpoints?: readonly string[],
 ): Target & LaunchableTarget {
   const config = makeRedisSettingsParser(flavor).parse(runSettings);
   const hasFailover = config.sentinels > 0;
@@ -55,7 +57,8 @@ export function makeRedisTarget(
     onlyFollowersDial: true,
     fatalPatterns: FATAL_LOG_PATTERNS,
     needsLeader: (f, readMode) => f !== 'read' || readMode === 'primary',
-    withSettings: (settings, _, isOfUser) => makeRedisTarget(flavor, settings, isOfUser),
+    withSettings: (settings, urls, isOfUser) => makeRedisTarget(flavor, settings, isOfUser, urls),
+    acceptEndpoints: acceptRedisEndpoints,
     nodesDefault(settings) {
       const { sentinels } = makeRedisSettingsParser(flavor).parse(settings);
       return flavor === 'redis' && sentinels === 0 ? 5 : 3 + sentinels;
@@ -66,7 +69,7 @@ export function makeRedisTarget(
     readServerSettings: (request) => readServerSettings(flavor, request, isUserConfigured),
     dataFiles: ['appendonlydir/*.{aof,rdb}', '*.{aof,rdb}'],
     snapshots: { logPattern: /REPLICA sync: Finished with success/ },
-    footprint: makeRedisFootprint(flavor),
+    footprint: makeRedisFootprint(flavor, endpoints),
     launch: (request) => launch(request, localNodeOptions(flavor, request)),
     ...(flavor === 'redis' && {
       versions: {

@@ -40,7 +40,7 @@ export class RedisStatusProber {
     // A server that is loading its data responds to INFO but rejects PING.
     const pong = await send('PING');
     if (isErrorReply(pong) && pong.refusal.startsWith('NOAUTH'))
-      return { failure: 'the server requires a password, which Gong cannot send', isMistake: true };
+      return { failure: 'the server requires a password, but the URL has none', isMistake: true };
     if (pong !== 'PONG') return isErrorReply(pong) ? { failure: pong.refusal } : undefined;
     const text = await send('INFO');
     if (typeof text !== 'string') return undefined;

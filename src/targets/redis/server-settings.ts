@@ -1,5 +1,6 @@
 import type { ReadServerSettingsArgs } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
+import { requireAccess } from './access.ts';
 import { Connection, makeRemainingTimeGetter } from './connection.ts';
 import { parseFieldLists, parseFields } from './probe.ts';
 import type { Reply } from './reply.ts';
@@ -34,7 +35,7 @@ interface SentinelConfig {
  * which is no append-only file.
  *
  * @param isStack - true if the endpoints are the nodes of a Compose stack, which may include Sentinels
- * @throws Error when a server does not respond; UserError (`usage`, GONG-E817) for a stack with Redis Cluster
+ * @throws Error when a server does not respond; UserError (`usage`) if it denies access, or for a stack with Redis Cluster
  */
 export async function readServerSettings(
   flavor: RedisVariant,
@@ -69,6 +70,7 @@ async function readNodeConfig(
   url: string,
   timeoutNs: number,
 ): Promise<ServerConfig | SentinelConfig> {
+  await requireAccess(url, timeoutNs);
   await using connection = new Connection(url);
   const leftNs = makeRemainingTimeGetter(timeoutNs);
   const request = async (...args: readonly string[]): Promise<Reply> => {

@@ -8,7 +8,7 @@ import { connectTo } from './client.ts';
 import type { QueryFunction, SqlDriverAndDialect } from './wire.ts';
 
 const APPEND: Invocation = { f: 'txn', value: [['append', 1, 1]] };
-const LOGIN = { user: 'gong', database: 'gong', password: '', hasTls: false };
+const LOGIN = { user: 'gong', database: 'gong', password: '' };
 const WIRES = { postgres: PG_DRIVER_AND_DIALECT, mysql: MYSQL_DRIVER_AND_DIALECT };
 
 /** Runs a transaction on a fake driver that fails the given statements. */

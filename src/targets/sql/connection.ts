@@ -76,15 +76,25 @@ export class Connection implements Disposable {
   async #openSession(logIn: LoginFunction): Promise<Session> {
     const { url, portDefault, login, prepare } = this.#options;
     const { hostname, port } = new URL(url);
-    // The driver reports socket errors through the affected statement.
-    this.#socket = new Socket().setNoDelay(true).on('error', () => {});
-    const session = await logIn(this.#socket, {
-      ...login,
+    let socket = this.#replaceSocket();
+    const reopen = (): Socket => {
+      // SAFETY: an attempt that has timed out must not take the socket of a later one.
+      if (this.#socket !== socket) throw new Error('timeout');
+      return (socket = this.#replaceSocket());
+    };
+    const address = {
       host: hostname.replaceAll(/^\[|\]$/g, ''),
       port: port === '' ? portDefault : Number(port),
-    });
+    };
+    const session = await logIn(socket, { ...login, ...address }, reopen);
     await prepare?.(session.query);
     return session;
+  }
+
+  #replaceSocket(): Socket {
+    this.#socket?.destroy();
+    // The driver reports socket errors through the affected statement.
+    return (this.#socket = new Socket().setNoDelay(true).on('error', () => {}));
   }
 }
 

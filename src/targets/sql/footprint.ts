@@ -35,14 +35,14 @@ const FULL_STORE_PATTERN = extendFullStorePattern(/^(53100|1021|1114) /);
 
 export function makeSqlFootprint(
   system: { readonly name: string; readonly footprint?: SqlFootprintTraits },
-  database: string,
+  databases: readonly string[],
   optionsOf: (url: string) => ConnectionOptions,
 ): Footprint {
   const { findVolatileData, losesDataInFailover = false, isReplica } = system.footprint ?? {};
   return {
     ...BASIC_FOOTPRINT,
     describe: (keyPrefix) =>
-      `the table ${KV_TABLE_NAME} in the database ${database}, with keys that start with ${keyPrefix}`,
+      `the table ${KV_TABLE_NAME} in the database ${databases.join(' or ')}, with keys that start with ${keyPrefix}`,
     losesDataInFailover,
     async findVolatileData({ urls, timeoutNs, signal, onUninspected }) {
       for (const url of urls) {

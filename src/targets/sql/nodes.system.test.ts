@@ -59,7 +59,7 @@ function useCluster(target: Target, wire: SqlDriverAndDialect, nodes: number) {
   });
   const clientOf = (url: string, model: string) =>
     target.connect(url, { readMode: target.readModes[0] ?? '', model, inSessions: false });
-  const login = { user: 'gong', database: 'gong', password: '', hasTls: false };
+  const login = { user: 'gong', database: 'gong', password: '' };
   return {
     target,
     untilServing,

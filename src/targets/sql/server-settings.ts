@@ -1,7 +1,9 @@
+import { describeEndpoint } from '../../lib/endpoint.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
-import type { QueryFunction, SqlDriverAndDialect } from './wire.ts';
+import { explainLoginError } from './endpoints.ts';
+import type { QueryFunction } from './wire.ts';
 
 /** The configuration of running servers, by names without the target's prefix. */
 export type ServerSettings = Readonly<Record<string, string>>;
@@ -9,7 +11,7 @@ export type ServerSettings = Readonly<Record<string, string>>;
 /**
  * Runs `work` in a new session of one server.
  *
- * @throws UserError (`usage`, GONG-E467) when the server denies the login; otherwise an error that names the server
+ * @throws UserError (`usage`) when the login cannot succeed; otherwise an error that names the server
  */
 export async function withServerSession<T>(
   target: string,
@@ -22,10 +24,10 @@ export async function withServerSession<T>(
     return await connection.runInSession(timeoutNs, work);
   } catch (cause) {
     if (cause instanceof UserError) throw cause;
-    const why = describeError(wire, cause);
-    if (wire.classifyError(cause)?.kind === 'denied')
-      throw loginDeniedError({ name: target, wire }, url, why);
-    throw new Error(`${url}: ${why}`, { cause });
+    throw (
+      explainLoginError(target, options, cause) ??
+      new Error(`${describeEndpoint(url)}: ${describeError(wire, cause)}`, { cause })
+    );
   }
 }
 
@@ -69,20 +71,4 @@ export function stripTargetPrefix(
 /** True when the setting has this value on at least one server. */
 export function anyServerHasSetting(servers: ServerSettings, name: string, value: string): boolean {
   return servers[name]?.split(',').includes(value) === true;
-}
-
-export function loginDeniedError(
-  { name, wire }: { readonly name: string; readonly wire: SqlDriverAndDialect },
-  url: string,
-  why: string,
-): UserError {
-  return usageError({
-    code: 'GONG-E467',
-    what: `${url} denied access for the configured user or database`,
-    why,
-    fix:
-      `pass a user who may create tables: --set ${name}.user=NAME --set ` +
-      `${name}.database=NAME, with the password in the environment variable ` +
-      wire.passwordVariable,
-  });
 }

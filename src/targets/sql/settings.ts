@@ -53,7 +53,7 @@ export function makeSqlSettingsParser(spec: SqlSettingsSpec): SettingsParser<Sql
       help: 'whether clients use TLS',
     },
   };
-  const passwordFix = `put the password in the environment variable ${wire.passwordVariable}; settings are saved with the run`;
+  const passwordFix = `put the password in the environment variable ${wire.passwordVariable}, or pass a URL with --endpoints env:NAME; settings are saved with the run`;
   return defineSettings<SqlSettings>(name, 'GONG-E466', definitions, {
     server: spec.optionRules,
     hideValues: true,

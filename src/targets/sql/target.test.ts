@@ -115,9 +115,9 @@ test('a new stack may deny the login at first, because a job may still create th
 test.each(['/app', '?password=secret'])(
   'an endpoint that ends with %s is rejected without repeating that part in the error',
   (end) => {
-    expect(() => TARGETS.postgres.withSettings?.({}, [`postgres://127.0.0.1:5432${end}`])).toThrow(
-      /^the endpoint 127.0.0.1:5432 has a path or a query$/,
-    );
+    expect(() =>
+      TARGETS.postgres.acceptEndpoints?.([`postgres://127.0.0.1:5432${end}`], {}),
+    ).toThrow(/^the endpoint postgres:\/\/127.0.0.1:5432 has a path or a query$/);
   },
 );
 

@@ -10,16 +10,15 @@ import type {
   Target,
 } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { usageError } from '../../lib/failure-message.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import { connectTo, type SessionRules } from './client.ts';
-import { Connection, type ConnectionOptions, describeError } from './connection.ts';
+import { Connection, describeError } from './connection.ts';
+import { acceptSqlEndpoints, explainLoginError, SqlLogins } from './endpoints.ts';
 import { makeSqlFootprint, type SqlFootprintTraits } from './footprint.ts';
 import { LoginThrottle } from './login-throttle.ts';
 import { SUPPORTED_FUNCTIONS, SUPPORTED_MODELS } from './operations.ts';
 import {
   withServerSession,
-  loginDeniedError,
   mergeServerSettings,
   type ServerSettings,
   stripTargetPrefix,
@@ -147,7 +146,6 @@ export function makeSqlTarget(
   const parser = makeSqlSettingsParser(system);
   const config = parser.parse(settings);
   const isLaunched = endpoints === undefined && !isUserConfigured;
-  for (const url of endpoints ?? []) rejectUrlPathOrQuery(system, url);
   /** URLs of nodes that have accepted the login. */
   const admitted = new Set<string>();
   const throttles = new Map<string, LoginThrottle>();
@@ -156,11 +154,8 @@ export function makeSqlTarget(
   let firstDenialMs: number | undefined;
   const isDenialFinal = (): boolean =>
     !isUserConfigured || performance.now() - (firstDenialMs ??= performance.now()) > LOGIN_SETUP_MS;
-  const connectionOptions = (url: string): ConnectionOptions => {
-    const { user, database, tls } = config;
-    const password = isLaunched ? '' : (process.env[wire.passwordVariable] ?? '');
-    return { url, portDefault, wire, login: { user, database, password, hasTls: tls === 'true' } };
-  };
+  const logins = new SqlLogins(system, config, isLaunched);
+  const connectionOptions = (url: string) => logins.connectionOptions(url);
   const withSession = <T>(
     url: string,
     timeoutNs: number,
@@ -211,11 +206,12 @@ export function makeSqlTarget(
       container: { image: name, switchesUser: true, launch: withParsedSettings(launchInContainer) },
     }),
     withSettings: (...run) => makeSqlTarget(system, ...run),
+    acceptEndpoints: (urls, given) => acceptSqlEndpoints(system, parser.parse(given), urls),
     clientSettings: Object.keys(config)
       .filter((key) => system.launchChoices?.includes(key) !== true)
       .map((key) => `${name}.${key}`),
     resolveSettings: parser.resolve,
-    footprint: makeSqlFootprint(system, config.database, connectionOptions),
+    footprint: makeSqlFootprint(system, logins.listDatabases(endpoints), connectionOptions),
     async probe(url, timeoutNs): Promise<NodeStatus | ProbeFailure> {
       try {
         using connection = new Connection(connectionOptions(url));
@@ -226,11 +222,9 @@ export function makeSqlTarget(
         admitted.add(url);
         return status;
       } catch (error) {
-        const failure = describeError(wire, error);
-        const isDenied = wire.classifyError(error)?.kind === 'denied';
-        if (isDenied && !isLaunched && !admitted.has(url) && isDenialFinal())
-          throw loginDeniedError(system, url, failure);
-        return { failure };
+        const denial = explainLoginError(name, connectionOptions(url), error);
+        if (denial && !isLaunched && !admitted.has(url) && isDenialFinal()) throw denial;
+        return { failure: describeError(wire, error) };
       }
     },
     serverVersion: (url, timeoutNs) =>
@@ -348,18 +342,4 @@ async function probeAndCreateTable(
   if (failover !== undefined) return failover.readNodeStatus(query);
   if (isStandby === undefined) return {};
   return { role: (await isStandby(query)) ? 'follower' : 'leader', term: 0 };
-}
-
-/** Rejects a path or query: a password would be saved with the run, and `sslmode` ignored. */
-function rejectUrlPathOrQuery({ name, wire }: SqlDatabaseDefinition, url: string): void {
-  const { host, pathname, search } = new URL(url);
-  if (pathname.length <= 1 && search === '') return;
-  throw usageError({
-    code: 'GONG-E484',
-    what: `the endpoint ${host} has a path or a query`,
-    why: 'Gong would ignore the path and query, but save them in the run directory',
-    fix:
-      `pass only host and port; use --set ${name}.database=NAME, --set ${name}.tls=true and ` +
-      wire.passwordVariable,
-  });
 }

@@ -1,4 +1,6 @@
 import type { Socket } from 'node:net';
+import type { TlsFixes, TlsSetup } from '../endpoints/tls.ts';
+import type { EndpointUrl } from '../endpoints/url.ts';
 
 /** The one table that Gong creates and uses: a text `v` for each key `k`. */
 export const KV_TABLE_NAME = 'gong_kv';
@@ -18,9 +20,31 @@ export interface LoginCredentials {
   readonly user: string;
   readonly database: string;
   readonly password: string;
-  readonly hasTls: boolean;
+  readonly tls?: TlsSetup | undefined;
+  /** Set if TLS is optional: the kind of connection that follows if the server refuses the other. */
+  readonly fallback?: 'to-plain' | 'to-tls' | undefined;
+  /** libpq's `options`, `channel_binding` and `sslnegotiation`. */
+  readonly postgres?: {
+    readonly options: string | undefined;
+    readonly channelBinding: 'disable' | 'prefer' | 'require';
+    readonly isDirect: boolean;
+  };
   /** If true, each query is a script of any number of statements, without parameters. */
   readonly allowsScripts?: boolean;
+}
+
+/** The target's settings, which apply where a URL says nothing. */
+export interface LoginDefaults {
+  readonly user: string | undefined;
+  readonly database: string | undefined;
+  readonly requiresTls: boolean;
+}
+
+export interface UrlLogin {
+  readonly host: string;
+  readonly port: number | undefined;
+  readonly login: LoginCredentials;
+  readonly warnings: readonly string[];
 }
 
 export interface QueryResult {
@@ -33,10 +57,15 @@ export interface QueryResult {
 /** Sends one statement without retrying. Rejects with the driver's error. */
 export type QueryFunction = (sql: string, parameters?: readonly string[]) => Promise<QueryResult>;
 
-/** Logs in over a socket that is not connected yet. The caller owns the socket, and closes it. */
+/**
+ * Logs in over a socket that is not connected yet. The caller owns the socket, and closes it.
+ *
+ * @param reopen - replaces the socket for a second attempt
+ */
 export type LoginFunction = (
   socket: Socket,
   to: LoginCredentials & { readonly host: string; readonly port: number },
+  reopen: () => Socket,
 ) => Promise<{ readonly query: QueryFunction; readonly logOut: () => void }>;
 
 /**
@@ -51,6 +80,13 @@ export interface SqlDriverAndDialect {
   readonly scheme: string;
   /** The environment variable that holds the password. */
   readonly passwordVariable: string;
+  /** The schemes of the URLs that `readUrl` understands. */
+  readonly urlSchemes: readonly string[];
+  /** The parameter of a URL that requires TLS, with its value. */
+  readonly tlsParameter: string;
+  readonly tlsFixes: TlsFixes;
+  /** Reads the URL in a variable as the store's own client does. @throws UserError (`usage`) */
+  readUrl(url: string, parsed: EndpointUrl, defaults: LoginDefaults): UrlLogin;
   readonly createTable: string;
   /** A statement that inserts a key and value, or replaces the value. */
   readonly upsert: string;

@@ -68,7 +68,7 @@ const STACKS: readonly StoreStack[] = [
     recorded: { promises: 'serializable' },
     untouched: '3 nodes, 0 tables',
     describe([port]) {
-      const login = { user: 'root', database: 'shop', password: '', hasTls: false };
+      const login = { user: 'root', database: 'shop', password: '' };
       const server = {
         url: `postgres://127.0.0.1:${port}`,
         portDefault: 0,

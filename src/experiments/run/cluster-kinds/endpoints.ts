@@ -1,4 +1,5 @@
 import { endpointsCluster } from '../../../clusters/endpoints/endpoints-cluster.ts';
+import { addressOf, describeEndpoint } from '../../../lib/endpoint.ts';
 import type { ClusterKind } from './kind.ts';
 
 export function createEndpointsKind(urls: readonly string[]): ClusterKind {
@@ -12,8 +13,8 @@ export function createEndpointsKind(urls: readonly string[]): ClusterKind {
     runsLocalPrograms: false,
     mayHaveKeys: true,
     nodeCount: urls.length,
-    recordedSettings: { endpoints: urls },
-    describe: (nodes) => `${nodes}, already running: ${urls.join(', ')}`,
+    recordedSettings: { endpoints: urls.map(addressOf) },
+    describe: (nodes) => `${nodes}, already running: ${urls.map(describeEndpoint).join(', ')}`,
     launch: async () => endpointsCluster(urls),
   };
 }

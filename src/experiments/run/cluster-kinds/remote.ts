@@ -5,6 +5,7 @@ import { formatNetworkHeal } from '../../../clusters/remote/preflight.ts';
 import type { RemoteMeans } from '../../../clusters/remote/refusals.ts';
 import type { Capability } from '../../../contracts/cluster.ts';
 import type { Nemesis } from '../../../contracts/nemesis.ts';
+import { addressOf } from '../../../lib/endpoint.ts';
 import type { RemoteSelection } from '../remote-flags.ts';
 import { createEndpointsKind } from './endpoints.ts';
 import type { ClusterKind, ClusterKindSummary } from './kind.ts';
@@ -29,7 +30,7 @@ export const REMOTE_SUMMARY: ClusterKindSummary = {
 };
 
 export function createRemoteKind({ flag, way, peerAddresses }: RemoteSelection): ClusterKind {
-  const names = way.nodes.map(({ node, name, url }) => `${node} is ${name} (${url})`);
+  const names = way.nodes.map(({ node, name, url }) => `${node} is ${name} (${addressOf(url)})`);
   let lacksOneWayCuts: Promise<boolean> | undefined;
   return {
     ...createEndpointsKind(way.nodes.map(({ url }) => url)),

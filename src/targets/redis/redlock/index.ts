@@ -12,6 +12,7 @@ import { RedisStatusProber } from '../probe.ts';
 import { restartWeaknesses } from '../promises.ts';
 import { readServerSettings } from '../server-settings.ts';
 import { makeRedisSettingsParser } from '../settings.ts';
+import { acceptRedisEndpoints } from '../url.ts';
 import { HeldLockRegistry, RedlockAppClient } from './client.ts';
 
 const models = ['lease-lock'];
@@ -28,10 +29,11 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
     functions: ['acquire', 'renew', 'release'],
     fatalPatterns: FATAL_LOG_PATTERNS,
     withSettings: (_, urls) => makeRedlockTarget(urls),
+    acceptEndpoints: acceptRedisEndpoints,
     nodesDefault: () => 3,
     promises: promisedConsistency,
     readServerSettings: (request) => readServerSettings('redlock', request),
-    footprint: makeRedisFootprint('redlock'),
+    footprint: makeRedisFootprint('redlock', endpoints),
     needsLinkProxies: true,
     launch(request) {
       const links = request.peers.map(({ host, port }) => `redis://${host}:${port}`);
