@@ -78,7 +78,7 @@ function execute(
   const login = { user: 'gong', database: 'gong', password: '', ...changes };
   return waitUntil(url, WAIT_MS, async () => {
     using connection = new Connection({ url, portDefault: 0, wire, login });
-    return connection
+    return await connection
       .runInSession(TIMEOUT_NS, (query) => query(sql))
       .then(
         () => true,

@@ -81,3 +81,23 @@ test.each([
     expect(hasSentLogin).toBe(false);
   },
 );
+
+test('a socket that closes during the TLS handshake causes no uncaught error', async () => {
+  const socket = new Socket().on('error', () => {});
+  await using server = await startRawServer((peer) => {
+    let received = 0;
+    peer.write(GREETING);
+    peer.on(
+      'data',
+      ({ length }: Buffer) => (received += length) > SSL_REQUEST_BYTES && socket.destroy(),
+    );
+  });
+  const port = Number(new URL(server.url).port);
+  const tls = loadTls(server.url, { verification: 'none' });
+  const login = { host: '127.0.0.1', port, user: 'gong', database: 'gong', password: '', tls };
+  const logInWith = await MYSQL_DRIVER_AND_DIALECT.loadDriver();
+  await expect(logInWith(socket, login, () => socket)).rejects.toThrow(
+    /Connection lost|disconnected/,
+  );
+  await server.idle();
+});

@@ -1,4 +1,4 @@
-import type { createConnection, SslOptions, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
+import type { createConnection, SslOptions, ResultSetHeader, RowDataPacket } from 'mysql2';
 import {
   type ErrorKind,
   type LoginFunction,
@@ -49,9 +49,7 @@ export const MYSQL_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
   upsert: `${UPSERT_SQL_PREFIX} VALUES(v)`,
   append: `${UPSERT_SQL_PREFIX} CONCAT(v, VALUES(v))`,
   loadDriver: () =>
-    (driver ??= import('mysql2/promise').then((mysql) =>
-      createLoginFunction(mysql.createConnection),
-    )),
+    (driver ??= import('mysql2').then((mysql) => createLoginFunction(mysql.createConnection))),
   runScript: (query, script) => query(script),
   classifyError(error) {
     const number = error instanceof Error && 'errno' in error ? Number(error.errno) : 0;
@@ -69,7 +67,7 @@ function createLoginFunction(connect: typeof createConnection): LoginFunction {
     // sets for DNS names only, or else "localhost". A check after the login would come after the password.
     Object.assign(socket, { _host: to.host });
     const hasTls = tls !== undefined && (fallback === undefined || (await offersTls(socket)));
-    const connection = await connect({
+    const core = connect({
       ...to,
       ...(hasTls && { ssl: tls as SslOptions }),
       stream: socket,
@@ -78,7 +76,10 @@ function createLoginFunction(connect: typeof createConnection): LoginFunction {
       rowsAsArray: true,
       multipleStatements: allowsScripts,
     });
-    connection.on('error', () => socket.destroy());
+    // A socket that closes during the TLS handshake causes two errors, so the listener precedes the login.
+    core.on('error', () => socket.destroy());
+    const connection = core.promise();
+    await connection.connect();
     return {
       async query(sql, parameters = []) {
         // The driver writes buffers in hexadecimal, which is safe in every sql_mode.

@@ -1,6 +1,9 @@
 import type { NodeStatus, ProbeFailure } from '../../contracts/target.ts';
+import { variableOf } from '../../lib/endpoint.ts';
+import { ProbeConnections } from '../endpoints/probe-connections.ts';
 import { Connection, makeRemainingTimeGetter } from './connection.ts';
 import { isErrorReply, type Reply } from './reply.ts';
+import { findRedisLogin } from './url.ts';
 
 type ReplyFields = ReadonlyMap<string, string>;
 /** Sends a command and returns its reply, or null if there is none. */
@@ -19,6 +22,10 @@ export class RedisStatusProber {
   /** The Sentinels that have discovered the whole cluster, by URL. */
   readonly #informed = new Set<string>();
   readonly #sentinels: number;
+  readonly #connections = new ProbeConnections(
+    (url) => new Connection(url),
+    (url) => variableOf(url) !== undefined || findRedisLogin(url).tls !== undefined,
+  );
 
   /** @param sentinels - the number of registered nodes that are Sentinels */
   constructor(sentinels = 0) {
@@ -30,8 +37,15 @@ export class RedisStatusProber {
     this.#names.set(address.toLowerCase(), node);
   }
 
-  async probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined> {
-    await using connection = new Connection(url);
+  probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined> {
+    return this.#connections.lend(url, timeoutNs, (...args) => this.#readStatus(url, ...args));
+  }
+
+  async #readStatus(
+    url: string,
+    connection: Connection,
+    timeoutNs: number,
+  ): Promise<NodeStatus | ProbeFailure | undefined> {
     const leftNs = makeRemainingTimeGetter(timeoutNs);
     const send: SendCommand = async (...items) => {
       const result = await connection.sendAndReadReply(items, leftNs());

@@ -5,11 +5,12 @@ import { usageError } from '../../lib/failure-message.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { impliesTls } from '../endpoints/address-only.ts';
+import { ProbeConnections } from '../endpoints/probe-connections.ts';
 import { explainTlsError, loadTls } from '../endpoints/tls.ts';
 import { endpointError, parseEndpointUrl, withAddress } from '../endpoints/url.ts';
-import { type ConnectionOptions, describeError } from './connection.ts';
+import { Connection, type ConnectionOptions, describeError } from './connection.ts';
 import { DEFAULT_LOGIN_NAME, type SqlSettings } from './settings.ts';
-import type { LoginCredentials, SqlDriverAndDialect, UrlLogin } from './wire.ts';
+import type { LoginCredentials, QueryFunction, SqlDriverAndDialect, UrlLogin } from './wire.ts';
 
 interface SqlSystem {
   readonly name: string;
@@ -31,6 +32,10 @@ export class SqlLogins {
   readonly #config: SqlSettings;
   readonly #isLaunched: boolean;
   readonly #byEntry = new Map<string, LoginCredentials>();
+  readonly #probes = new ProbeConnections(
+    (url) => new Connection(this.connectionOptions(url)),
+    (url) => variableOf(url) !== undefined || this.#config.tls === 'true',
+  );
 
   constructor(system: SqlSystem, config: SqlSettings, isLaunched: boolean) {
     this.#system = system;
@@ -46,6 +51,14 @@ export class SqlLogins {
         : readUrlLogin(this.#system, this.#config, url).login,
     );
     return { url, portDefault, wire, login };
+  }
+
+  runProbe<T>(
+    url: string,
+    timeoutNs: number,
+    work: (query: QueryFunction) => Promise<T>,
+  ): Promise<T> {
+    return this.#probes.lend(url, timeoutNs, (one, limitNs) => one.runInSession(limitNs, work));
   }
 
   /** A pooler may know one database under several names. */

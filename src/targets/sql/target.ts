@@ -214,9 +214,8 @@ export function makeSqlTarget(
     footprint: makeSqlFootprint(system, logins.listDatabases(endpoints), connectionOptions),
     async probe(url, timeoutNs): Promise<NodeStatus | ProbeFailure> {
       try {
-        using connection = new Connection(connectionOptions(url));
         const wasInUse = table.isInUse;
-        const status = await connection.runInSession(timeoutNs, (query) =>
+        const status = await logins.runProbe(url, timeoutNs, (query) =>
           probeAndCreateTable(system, query, () => (table.hasVanished ||= wasInUse)),
         );
         admitted.add(url);

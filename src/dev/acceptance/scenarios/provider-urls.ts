@@ -52,7 +52,7 @@ const RIGHT = {
 };
 const RUN_FLAGS = '--duration 4s --rate 200/s --operation-timeout 20s --allow-documented --verbose';
 const BENCH_FLAGS =
-  '--operations write --connections 2 --workers 2 --rate 50/s --duration 2s --warmup 2s --operation-timeout 20s';
+  '--operations write --connections 2 --workers 2 --rate 50/s --duration 2s --warmup 4s --max-error-rate 100%';
 
 /** Percent-encoding and JSON change only the characters between the parts of the password. */
 const hasSecret = (text: string): boolean => PASSWORD_PARTS.some((part) => text.includes(part));
