@@ -1,4 +1,4 @@
-import type { Msg, NatsConnection, ServerInfo } from '@nats-io/transport-node';
+import type { Msg, NatsConnection, ServerInfo, TlsOptions } from '@nats-io/transport-node';
 import { errorMessageOrName, OperationError } from '../stepwise/client.ts';
 
 export interface Request {
@@ -27,16 +27,17 @@ const driver = () => (loading ??= import('@nats-io/transport-node'));
  */
 export class Connection implements AsyncDisposable {
   readonly #server: string;
-  readonly #requiresTls: boolean;
+  /** The driver passes `host` on to Node, which would otherwise compare an IP address with "localhost". */
+  readonly #tls: (TlsOptions & { readonly host: string }) | undefined;
   #open: NatsConnection | undefined;
   #dialling: Promise<NatsConnection> | undefined;
   #isDisposed = false;
 
   /** @param url - such as `nats://127.0.0.1:4222`; the scheme `tls` requires TLS */
   constructor(url: string) {
-    const { host, protocol } = new URL(url);
+    const { host, hostname, protocol } = new URL(url);
     this.#server = host;
-    this.#requiresTls = protocol === 'tls:';
+    this.#tls = protocol === 'tls:' ? { host: hostname.replace(/^\[|\]$/g, '') } : undefined;
   }
 
   /** The server's INFO message, or undefined while no connection is open. */
@@ -91,7 +92,7 @@ export class Connection implements AsyncDisposable {
     const { connect } = await driver();
     this.#open = await connect({
       servers: this.#server,
-      ...(this.#requiresTls && { tls: {} }),
+      ...(this.#tls && { tls: this.#tls }),
       name: 'gong',
       reconnect: false,
       ignoreClusterUpdates: true,

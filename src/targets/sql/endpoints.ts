@@ -24,7 +24,7 @@ const NEEDS_TLS_PATTERN =
   /pg_hba\.conf.*(?:no encryption|SSL off)|SSL (?:connection )?(?:is )?required|connection is insecure|insecure transport|server's RSA public key/i;
 /** Poolers deny a login with a general error code. */
 const POOLER_DENIAL_PATTERN =
-  /^(?:08P01|XX000) .*(?:authentication failed|failed to authenticate|no such (?:user|database)|user not found|unsupported startup parameter)/i;
+  /^(?:08P01|XX000) .*(?:authentication failed|failed to authenticate|no such (?:user|database)|user not found)/i;
 
 /** The logins of one target. It reads each variable and each TLS file once. */
 export class SqlLogins {
@@ -171,6 +171,8 @@ export function explainLoginError(
       : `set ${wire.tlsParameter} in the URL`;
   if (login.tls === undefined && NEEDS_TLS_PATTERN.test(why))
     return deny('refuses this login without TLS', useTls);
+  if (why.includes('unsupported startup parameter'))
+    return deny('refuses a connection option', 'remove options from the URL, and unset PGOPTIONS');
   const { kind, code } = wire.classifyError(error) ?? {};
   if (kind !== 'denied' && !POOLER_DENIAL_PATTERN.test(why)) return undefined;
   const correct =

@@ -50,7 +50,8 @@ const RIGHT = {
   host: '127.0.0.1',
   ca: encodeURIComponent(tlsFile('ca.pem')),
 };
-const RUN_FLAGS = '--duration 4s --rate 200/s --operation-timeout 20s --allow-documented --verbose';
+const RUN_FLAGS =
+  '--duration 4s --concurrency 4 --operation-timeout 20s --allow-documented --verbose';
 const BENCH_FLAGS =
   '--operations write --connections 2 --workers 2 --rate 50/s --duration 2s --warmup 4s --max-error-rate 100%';
 
