@@ -1,8 +1,11 @@
+/** A shorter text occurs by chance, and its replacement would garble a message. */
+const SECRET_LENGTH_MIN = 4;
+
 /** The secrets that this process has passed to a user's code, longest first. */
 let secrets: readonly string[] = [];
 
 export function registerSecret(secret: string): void {
-  if (secret === '' || secrets.includes(secret)) return;
+  if (secret.length < SECRET_LENGTH_MIN || secrets.includes(secret)) return;
   secrets = [...secrets, secret].toSorted((a, b) => b.length - a.length);
 }
 

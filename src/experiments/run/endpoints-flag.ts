@@ -85,7 +85,7 @@ export function readEndpoints(flags: GivenOptions): readonly string[] | undefine
     throw refuse(
       first === second
         ? `--endpoints lists ${first} twice`
-        : `--endpoints lists the same URL as ${first} and as ${second}`,
+        : `--endpoints lists one URL twice: as ${first} and as ${second}`,
       'each URL must be a different node',
       'list each node once',
     );

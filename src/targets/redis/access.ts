@@ -6,7 +6,7 @@ import type { UserError } from '../../lib/user-error.ts';
 import { explainTlsError, loadTls, type TlsFixes } from '../endpoints/tls.ts';
 import { Connection, type RequestResult } from './connection.ts';
 import { isErrorReply } from './reply.ts';
-import { findRedisLogin, PASSWORD_VARIABLE } from './url.ts';
+import { findRedisLogin, PASSWORD_ENV_VAR } from './url.ts';
 
 /** A server without TLS ignores a handshake, so Gong tries plain text after this time. */
 const SILENCE_MS = 250;
@@ -91,7 +91,7 @@ function deniedError(url: string, why: string): UserError {
   return deny(
     why.includes('NOAUTH') ? 'requires a password' : 'denied access for the user or password',
     variable === undefined
-      ? `put redis://USER:PASSWORD@HOST:PORT into an environment variable and pass --endpoints env:NAME, or set ${PASSWORD_VARIABLE}`
+      ? `put redis://USER:PASSWORD@HOST:PORT into an environment variable and pass --endpoints env:NAME, or set ${PASSWORD_ENV_VAR}`
       : `correct the login in ${variable}, and percent-encode special characters of the password`,
   );
 }

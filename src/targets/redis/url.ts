@@ -14,7 +14,7 @@ import {
 } from '../endpoints/url.ts';
 
 export const DEFAULT_PORT = 6379;
-export const PASSWORD_VARIABLE = 'REDISCLI_AUTH';
+export const PASSWORD_ENV_VAR = 'REDISCLI_AUTH';
 
 const SCHEMES = ['redis', 'rediss', 'valkey', 'valkeys'];
 const TLS_PARAMETER_PATTERN = /^(?:ssl|tls|cacert|cert|key|insecure|sni)/i;
@@ -36,7 +36,7 @@ const logins = new Map<string, LoginWithWarnings>();
 /** Reads each URL and its TLS files once. @throws UserError (`usage`, GONG-E484) */
 export function findRedisLogin(url: string): LoginWithWarnings {
   const variable = variableOf(url);
-  const key = [url, variable && process.env[variable], process.env[PASSWORD_VARIABLE]].join('\0');
+  const key = [url, variable && process.env[variable], process.env[PASSWORD_ENV_VAR]].join('\0');
   return getOrCreate(logins, key, () => readLogin(url));
 }
 
@@ -95,7 +95,7 @@ function readLogin(url: string): LoginWithWarnings {
   parameters.ignore(['protocol', 'family', 'decode_responses'], 'it has its own clients');
   return {
     user: parameters.read('username', 'user') ?? (user || undefined),
-    password: password ?? ((isKnown && process.env[PASSWORD_VARIABLE]) || undefined),
+    password: password ?? ((isKnown && process.env[PASSWORD_ENV_VAR]) || undefined),
     database: Number(database),
     tls: readTls(url, parsed, parameters),
     warnings: parameters.finish(),
