@@ -5,7 +5,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { explainTlsError, loadTls, type TlsFixes } from '../endpoints/tls.ts';
 import { Connection, type RequestResult } from './connection.ts';
-import { isErrorReply } from './reply.ts';
+import { isErrorReply, type Reply } from './reply.ts';
 import { findRedisLogin, PASSWORD_ENV_VAR } from './url.ts';
 
 /** A server without TLS ignores a handshake, so Gong tries plain text after this time. */
@@ -24,11 +24,16 @@ const TLS_FIXES: TlsFixes = {
 };
 
 /**
+ * Sends `INFO server` as the first request of a connection, and returns the reply.
+ *
  * @throws UserError (`usage`): GONG-E467 if the server denies access, GONG-E485 if TLS fails. Any other
  *   error means that the server may respond later
  */
-export async function requireAccess(url: string, timeoutNs: number): Promise<void> {
-  await using connection = new Connection(url);
+export async function requireAccess(
+  url: string,
+  connection: Connection,
+  timeoutNs: number,
+): Promise<Reply> {
   await using others = new AsyncDisposableStack();
   const info = connection.sendAndReadReply(['INFO', 'server'], timeoutNs);
   const ping = () => others.use(connectTheOtherWay(url)).sendAndReadReply(['PING'], timeoutNs);
@@ -37,7 +42,7 @@ export async function requireAccess(url: string, timeoutNs: number): Promise<voi
   const result = await info;
   const error = explainResult(url, result);
   if (error !== undefined) throw error;
-  if (result.type === 'reply') return;
+  if (result.type === 'reply') return result.reply;
   // The other kind of connection explains only a failed handshake, or a refusal of plain text.
   const answer = connection.hasConnected === hasTls ? undefined : await ping();
   // Only a server with TLS asks for a client certificate.

@@ -61,14 +61,20 @@ export function makeRedisFootprint(
 class Server implements AsyncDisposable {
   readonly host: string;
   readonly database: number;
+  readonly #url: string;
   readonly #connection: Connection;
   readonly #timeoutNs: number;
 
   constructor(url: string, timeoutNs: number) {
     this.host = new URL(url).host;
     this.database = findRedisLogin(url).database;
+    this.#url = url;
     this.#connection = new Connection(url);
     this.#timeoutNs = timeoutNs;
+  }
+
+  requireAccess(): Promise<Reply> {
+    return requireAccess(this.#url, this.#connection, this.#timeoutNs);
   }
 
   /** @throws if there is no reply */
@@ -218,7 +224,8 @@ async function removeKeys(
   let unreachable: unknown;
   for (const url of urls) {
     await using server = new Server(url, timeoutNs);
-    const info = await requireAccess(url, timeoutNs)
+    const info = await server
+      .requireAccess()
       .then(() => server.readInfo())
       .catch((error: unknown) => void (unreachable = error));
     if (info?.get('role') !== 'master') continue;

@@ -70,7 +70,6 @@ async function readNodeConfig(
   url: string,
   timeoutNs: number,
 ): Promise<ServerConfig | SentinelConfig> {
-  await requireAccess(url, timeoutNs);
   await using connection = new Connection(url);
   const leftNs = makeRemainingTimeGetter(timeoutNs);
   const request = async (...args: readonly string[]): Promise<Reply> => {
@@ -78,7 +77,7 @@ async function readNodeConfig(
     if (result.type === 'reply') return result.reply;
     throw new Error(`${new URL(url).host}: ${result.error}`);
   };
-  const info = await request('INFO', 'server');
+  const info = await requireAccess(url, connection, timeoutNs);
   const mode =
     typeof info === 'string' ? /^(?:redis|server)_mode:(\w+)/m.exec(info)?.[1] : undefined;
   if (mode === 'sentinel') {
