@@ -18,6 +18,7 @@ import { staleness } from './staleness.ts';
 import { txn } from './txn.ts';
 import { watch } from './watch.ts';
 import { lease } from './lease.ts';
+import { visibility } from './visibility.ts';
 
 export { maelstromWorkloads };
 export { resolveWorkloadSettings } from './settings.ts';
@@ -55,6 +56,7 @@ export const workloads: ReadonlyMap<string, Workload> = new Map(
 /** Every workload that `--workload` may name. */
 export const namedWorkloads: ReadonlyMap<string, Workload> = new Map([
   ...workloads,
+  [visibility.name, visibility],
   ...maelstromWorkloads,
   ...makeCounterWorkloads('incr').map((workload) => [workload.name, workload] as const),
 ]);

@@ -17,11 +17,15 @@ import { unappliedOpExample, exampleOperation } from './example-operation.ts';
 
 /**
  * An incrementing register that allows stale reads: `cas [n, n + 1]`, starting from null to 1;
- * `read` → any current or earlier value. It still checks that no acknowledged update is lost and
+ * `write n`, which raises the value to n; `read` → any current or earlier value. It still checks that no acknowledged update is lost and
  * that no read returns a future value. Every number up to the state is an earlier value.
  */
 export const laggingRegister: Model = {
-  ...buildModelValidation('lagging-register', { read: validateRead, cas: validateIncrementByCas }),
+  ...buildModelValidation('lagging-register', {
+    read: validateRead,
+    cas: validateIncrementByCas,
+    write: validateWrite,
+  }),
   about: 'an incrementing register that allows stale reads',
   allows: 'old reads',
   words: [
@@ -33,19 +37,22 @@ export const laggingRegister: Model = {
       'increments the value by one; the first cas is [null, 1]',
     ),
     unappliedOpExample('cas', [3, 4], 'the comparison failed: the value was not 3'),
+    exampleOperation('write', 4, 4, 'raises the value to 4, unless it is higher'),
   ],
   initial: null,
   step(state, operation) {
     if (operation.f === 'cas') return applyRegisterEffect(state, casEffect(operation));
+    if (operation.f === 'write') return Math.max(Number(state), Number(operation.input));
     return operation.outcome === 'info' || hasEverHeldValue(state, operation.output)
       ? state
       : REJECTED;
   },
   isReadOnly: (operation) => operation.f === 'read' || isFailedCondition(operation),
-  effectKey: (operation) =>
-    operation.f === 'cas'
-      ? serializeEffect(casEffect(operation))
-      : `read ${operation.outcome} ${formatTruncatedValue(operation.output)}`,
+  effectKey(operation) {
+    if (operation.f === 'cas') return serializeEffect(casEffect(operation));
+    if (operation.f === 'write') return `write ${formatTruncatedValue(operation.input)}`;
+    return `read ${operation.outcome} ${formatTruncatedValue(operation.output)}`;
+  },
   describe: describeOperation,
   describeState: showState,
   explainRejection(state, operation) {
@@ -57,6 +64,11 @@ export const laggingRegister: Model = {
 function validateRead({ output, outcome }: Operation): string | undefined {
   if (outcome === 'info' || output === null || Number.isSafeInteger(output)) return undefined;
   return `read returned ${formatTruncatedValue(output)}, expected an integer or null`;
+}
+
+function validateWrite({ input }: Operation): string | undefined {
+  if (Number.isSafeInteger(input) && Number(input) > 0) return undefined;
+  return `write has value ${formatTruncatedValue(input)}, expected a positive integer`;
 }
 
 function validateIncrementByCas(operation: Operation): string | undefined {

@@ -127,6 +127,8 @@ export interface NodeStatus {
   readonly role?: Role | undefined;
   /** A number that increases with every leader change: a term, ballot, view or epoch. */
   readonly term?: number | undefined;
+  /** True if the node refuses writes. A run without faults then sends its writes to the leader. */
+  readonly isReadOnly?: boolean | undefined;
   /** The leader that this node knows, named in the store's own terms. */
   readonly leader?: string | undefined;
   readonly commitIndex?: number | undefined;
@@ -200,6 +202,8 @@ export interface PromiseContext {
   readonly settings: Readonly<Record<string, string>>;
   /** The number of nodes in the run. Absent outside a run. */
   readonly nodes?: number;
+  /** True if the user has declared that a node sends reads to replicas, which `nodes` does not count. */
+  readonly hasHiddenReplicas?: boolean;
   /** The model of the workload. Absent until the workload is chosen. */
   readonly model?: string;
   /** True if the workload is checked at the promised isolation level instead of by its model. */

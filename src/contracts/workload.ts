@@ -11,6 +11,25 @@ export interface WorkloadOptions {
   readonly values: number | undefined;
   /** The values of the workload's own settings, by name. Omitted settings have their defaults. */
   readonly settings?: Readonly<Record<string, number>>;
+  /** For a workload with `polling`: the number of nodes that serve reads, and the rate of the writes. */
+  readonly polling?: { readonly nodes: number; readonly writesPerSecond: number };
+}
+
+/**
+ * Where an operation goes: to the node that accepts writes, to each of the other nodes in turn, to
+ * each node in turn, or to the node of its client.
+ */
+export type PollingRoute = 'primary' | 'replicas' | 'nodes' | 'own';
+
+/** How a workload polls every node at its own pace. `--rate` then sets the rate of its writes. */
+export interface Polling {
+  /** The rate without `--rate`. */
+  readonly writesPerSecond: number;
+  /** The time after which a client replaces a connection. */
+  readonly connectionNs: number;
+  /** @param connections - the value of `--concurrency`, which applies to each node */
+  countClients(nodes: number, connections: number): number;
+  route(client: number, f: string): PollingRoute;
 }
 
 /** A numeric workload setting, set with `--set workload.NAME=VALUE`. */
@@ -48,6 +67,8 @@ export interface NextOperationRequest {
   readonly nowNs: number;
   /** True while a fault is active or has just healed. Some keys should then stay in use. */
   readonly isUnderFault?: boolean;
+  /** How long a key should stay in use, so that it outlives the lag of the reads. */
+  readonly keyAgeNsMin?: number;
 }
 
 /** A generator's response to a client: invoke an operation, wait or stop. */
@@ -170,6 +191,7 @@ export interface Workload {
   readonly hasDecrements?: boolean;
   /** The rate without `--rate`. By default, the clients run in a closed loop. */
   readonly defaultRatePerSecond?: number;
+  readonly polling?: Polling;
   /**
    * The functions that the generator may produce. Gates require a minimum of ok operations for
    * each.

@@ -11,6 +11,9 @@ import {
 import type { StartedOperation } from './interpreter/ports.ts';
 import type { ClusterStatusPoller } from './observer.ts';
 import type { RunOptions } from './run-options.ts';
+import type { Polling } from '../contracts/workload.ts';
+import { usageError } from '../lib/failure-message.ts';
+import { classifyOperation } from './outage-watch.ts';
 
 /** How long clients keep using a node after it was removed from the cluster. */
 const REMOVED_NODE_GRACE_NS = SECOND;
@@ -41,10 +44,20 @@ export class ClientRouter {
   readonly #readOnlyGroups = new Set<readonly NodeId[]>();
   readonly #pauses = new Set<Disposable>();
   #writesInFlight = 0;
+  #lastPrimary: NodeId | undefined;
 
   constructor(context: ClientRouterOptions) {
     this.#context = context;
     this.#mutations = new Set(context.options.workload.mutations);
+    const { readFrom = 'any', target } = context.options;
+    if (readFrom === 'any' || target.hasLeader === true || this.#findPrimary() !== undefined)
+      return;
+    throw usageError({
+      code: 'GONG-E166',
+      what: `--read-from ${readFrom} needs a leader, but no node of ${target.name} reports that role`,
+      why: 'Gong identifies the primary and its replicas by the roles in their status',
+      fix: "remove --read-from, or return role: 'leader' or 'follower' from the target's probe",
+    });
   }
 
   /** Whether no operation may start at present. */
@@ -89,7 +102,8 @@ export class ClientRouter {
    * @param first - the number of clients of earlier workloads, after which the round robin continues
    */
   createWorkloadChooser(first: number): ClientNodeChooser {
-    const { load, plan, target, progressTimeoutNs } = this.#context.options;
+    const { load, plan, target, progressTimeoutNs, workload } = this.#context.options;
+    if (workload.polling !== undefined) return this.#createPollingChooser(workload.polling);
     // A client that needs a process for each node must not move between them.
     const isCostly = target.hasCostlyClients === true;
     const mayMeetOutage = plan.length > 0 || progressTimeoutNs !== undefined;
@@ -99,7 +113,49 @@ export class ClientRouter {
       period: isCostly && hasFollowerClient ? Infinity : FOLLOWER_OPERATION_PERIOD,
       followerClient: hasFollowerClient ? first + load.concurrency - 1 : undefined,
     });
-    return (client, invocation) => choose(first + client, invocation);
+    const chooseWritable = plan.length === 0 ? this.#avoidReadOnlyNodes(choose) : choose;
+    return (client, invocation) => chooseWritable(first + client, invocation);
+  }
+
+  /** Only a fault could make a node that reports itself as read-only accept a write. */
+  #avoidReadOnlyNodes(choose: ClientNodeChooser): ClientNodeChooser {
+    const { observer } = this.#context;
+    return (client, invocation) => {
+      const node = choose(client, invocation);
+      if (!observer.isReadOnly(node)) return node;
+      const isMutation = this.#mutations.has(invocation.f);
+      const isWrite = classifyOperation({ invocation }, isMutation) === 'write';
+      return (isWrite ? this.#findPrimary() : undefined) ?? node;
+    };
+  }
+
+  /** Returns the last node that was known to lead. A store without elections need not report terms. */
+  #findPrimary(): NodeId | undefined {
+    const { observer, options } = this.#context;
+    const leader =
+      options.target.hasLeader === true ? observer.leader() : observer.apparentLeader();
+    return (this.#lastPrimary = leader ?? this.#lastPrimary);
+  }
+
+  #createPollingChooser(polling: Polling): ClientNodeChooser {
+    const { options, observer, faults } = this.#context;
+    const choose = this.#createChooser({ period: Infinity });
+    const leaderFunctions = listLeaderFunctions(options);
+    const turns = { replicas: 0, nodes: 0 };
+    const isHealthy = (node: NodeId): boolean =>
+      !faults().some(({ victims }) => victims.includes(node));
+    return (client, invocation) => {
+      const route = polling.route(client, invocation.f);
+      const isRouted =
+        (options.readFrom ?? 'any') !== 'any' || leaderFunctions.includes(invocation.f);
+      if (route === 'own' || (route !== 'primary' && isRouted)) return choose(client, invocation);
+      const members = selectServingNodes(observer.voters, observer.view().roles);
+      // Without roles, the user lists the primary first, or every node accepts writes.
+      const primary = this.#findPrimary() ?? members.find(isHealthy) ?? choose(client, invocation);
+      if (route === 'primary') return primary;
+      const nodes = members.filter((node) => route === 'nodes' || node !== primary);
+      return nodes[turns[route]++ % nodes.length] ?? primary;
+    };
   }
 
   /** Returns the placement of the reserved clients, of which client i belongs to node i. */
@@ -125,7 +181,7 @@ export class ClientRouter {
       nodes,
       members: () => selectServingNodes(observer.voters, roles),
       leader: () => {
-        const leader = observer.leader();
+        const leader = options.target.hasLeader === true ? observer.leader() : this.#findPrimary();
         return nodes.find((node) => node === leader);
       },
       readFrom: options.readFrom ?? 'any',

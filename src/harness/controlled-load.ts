@@ -5,7 +5,7 @@ import {
   type RunStatisticsSnapshot,
 } from '../analysis/statistics/run-statistics.ts';
 import type { Clock } from '../contracts/clock.ts';
-import type { Generator } from '../contracts/workload.ts';
+import type { Generator, WorkloadOptions } from '../contracts/workload.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import type { ReseedableRandomGenerator } from '../lib/prng.ts';
 import { ProcessGroupCpuMeter } from '../lib/processes/group-cpu.ts';
@@ -87,6 +87,12 @@ export interface ClientLoadSettings {
   readonly ratePerSecond: number | undefined;
   /** Workload-specific settings. Omitted settings take their defaults. */
   readonly settings?: Readonly<Record<string, number>>;
+  readonly polling?: NonNullable<WorkloadOptions['polling']>;
+  /**
+   * Set if keys stay in use until they have outlived the lag of the reads. With `steady`, the lag
+   * under a fault does not count.
+   */
+  readonly outlivesLag?: 'always' | 'steady';
 }
 
 /**

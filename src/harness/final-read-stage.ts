@@ -22,6 +22,8 @@ export interface FinalReadStageOptions {
   readonly losses: LostWriteProber;
   readonly epochs: EpochSchedule | undefined;
   readonly generator: Generator;
+  /** See `LostWriteProber.performExtraReads`. */
+  readonly catchUp?: ((nodes: readonly NodeId[]) => Promise<boolean>) | undefined;
   /** The result of `generator.finalReads`. */
   readonly invocations: readonly Invocation[];
   readonly firstProcess: number;
@@ -84,6 +86,7 @@ export async function performFinalReads(
       limitNs: patienceNs + Math.max(limits.finalReadsNs, options.durationNs),
       isFutile,
     },
+    stage.catchUp,
   );
   if (losses.unreadKeys.count > 0 && !losses.unreadKeys.hasDriverFailed) {
     const { keys, error } = losses.unreadKeys.describe();

@@ -195,11 +195,14 @@ export class LostWriteProber {
   /**
    * Performs the additional reads. Must be called after the workload's final reads.
    *
+   * @param catchUp - waits for the nodes that are behind, and returns false if a write that they all
+   *   miss may still arrive
    * @returns for how long no node has served the keys that remain in `unreadKeys`
    */
   async performExtraReads(
     options: Omit<ExtraFinalReadOptions, 'nodes'>,
     retry: UnreadKeyRetryOptions,
+    catchUp?: (nodes: readonly NodeId[]) => Promise<boolean>,
   ): Promise<number> {
     const { workload, load } = this.#options;
     const exposed = this.#exposed?.takeRetainedKeys() ?? [];
@@ -214,7 +217,7 @@ export class LostWriteProber {
     await this.#readWithin(this.#retainedReads, READ_PHASE_TIMEOUT_NS, onServingNodes());
     if (options.clock.now() >= readByNs) this.unreadKeys.waiveUnsent(this.#retainedReads);
     const refusedNs = await this.#retryUnreadKeys(options, retry);
-    await this.#converge(onServingNodes());
+    if ((await catchUp?.(onServingNodes().nodes)) !== false) await this.#converge(onServingNodes());
     return refusedNs;
   }
 

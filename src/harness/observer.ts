@@ -75,6 +75,7 @@ export class ClusterStatusPoller {
   readonly #latest = new Map<NodeId, NodeStatusSample>();
   /** Maps the ids that nodes report for themselves and their leader to Gong's node names. */
   readonly #nodesById = new Map<string, NodeId>();
+  readonly #readOnly = new Set<NodeId>();
   #transitions: NodeRoleChange[] = [];
   #termMax = 0;
   #fastProbeRequests = 0;
@@ -131,6 +132,11 @@ export class ClusterStatusPoller {
     if (sample === undefined || this.#options.clock.now() - sample.atNs > STATUS_TTL_NS)
       return undefined;
     return sample.status;
+  }
+
+  /** Whether the node has reported that it refuses writes. A failed probe does not change that. */
+  isReadOnly(node: NodeId): boolean {
+    return this.#readOnly.has(node);
   }
 
   /** Returns why the node's last probe failed, if the target gave a reason. */
@@ -371,6 +377,8 @@ export class ClusterStatusPoller {
     if (hasRoleAndTerm && (before?.role !== role || before.term !== term)) {
       this.#recordRoleChange({ atNs: time, node, term, role });
     }
+    if (status.isReadOnly === true) this.#readOnly.add(node);
+    else this.#readOnly.delete(node);
     if (status.id !== undefined) this.#nodesById.set(status.id, node);
     this.#inferLeader(status, time);
     // Ignore the terms of removed nodes, which may campaign forever without getting votes.

@@ -7,7 +7,7 @@ const PAUSE_NS_MAX = SECOND;
 
 /** A workload lists all its transactions as mutations, but a store that cannot write still serves those that only read. */
 export function classifyOperation(
-  { invocation: { f, value } }: FinishedOperation,
+  { invocation: { f, value } }: Pick<FinishedOperation, 'invocation'>,
   isMutation: boolean,
 ): 'read' | 'write' {
   return !isMutation || (f === 'txn' && isTxnStepList(value) && value.every(isReadStep))

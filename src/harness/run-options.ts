@@ -24,6 +24,7 @@ import type { DiskBudget } from './disk-budget.ts';
 import type { ReadRoutingMode } from './interpreter/placement.ts';
 import type { RunProgress } from './progress.ts';
 import type { IsolationLevel } from '../../checker/index.ts';
+import type { CatchUpRecord } from '../results/catch-up.ts';
 
 /** The stages of a run, in order. */
 export type HarnessStage = 'up' | 'settle' | 'run' | 'heal' | 'final-reads' | 'audit' | 'down';
@@ -42,6 +43,8 @@ export interface RunTimeouts {
   readonly finalReadsNs: number;
   /** How long a final read that misses an acknowledged write is repeated. */
   readonly convergeNs: number;
+  /** How long after the last write the final reads wait for a node that is behind; 0 for no wait. */
+  readonly catchUpNs: number;
   /** With an eventual model: the wait before the final reads, and for a log to catch up in them. */
   readonly convergenceWaitNs: number;
   /** How far extended faults may prolong the workload beyond its planned duration. */
@@ -55,6 +58,7 @@ export const DEFAULT_RUN_TIMEOUTS: RunTimeouts = {
   pauseAfterFailNs: 20 * MILLISECOND,
   finalReadsNs: 20 * SECOND,
   convergeNs: SECOND,
+  catchUpNs: 0,
   convergenceWaitNs: 10 * SECOND,
   extensionNs: 60 * SECOND,
 };
@@ -71,6 +75,10 @@ export interface RunOptions {
   readonly promise?: ConsistencyPromise;
   /** Which nodes clients read from; by default each client reads from its own node. */
   readonly readFrom?: ReadRoutingMode | undefined;
+  /** The nodes that send reads to replicas, whatever role they report. */
+  readonly replicasBehind?: readonly string[] | undefined;
+  /** Whether the promise allows stale reads. */
+  readonly hasWeakReads?: boolean | undefined;
   /** Starts the cluster. On abort, it stops the nodes that it has started and rejects. */
   readonly up: (signal: AbortSignal) => Promise<Cluster>;
   /** Called after the last heal of a run whose clients have started, however the run ends. */
@@ -173,7 +181,7 @@ export interface SharedWorkloadOptions extends Pick<
 /** The new target must keep the probe, and the new judge must have epochs if the old one has. */
 export type ServerDependentOptions = Pick<
   RunOptions,
-  'target' | 'promise' | 'settings' | 'isolation' | 'limits' | 'audit' | 'judge'
+  'target' | 'promise' | 'hasWeakReads' | 'settings' | 'isolation' | 'limits' | 'audit' | 'judge'
 >;
 
 /** The result of executing a run. It has no verdict: the history is checked separately. */
@@ -185,6 +193,8 @@ export interface UncheckedRunResult {
   readonly isComplete: boolean;
   /** Whether the final reads missed an acknowledged write. */
   readonly hasMissingWrites: boolean;
+  /** Undefined unless the run waited for its nodes to catch up. */
+  readonly catchUp?: CatchUpRecord | undefined;
   /** The measurements, without the results of thresholds; undefined if the workload never started. */
   readonly statistics: RunStatisticsSnapshot | undefined;
   /** The achieved load, compared with the requested load. */

@@ -46,6 +46,8 @@ import type { RunTimeouts, RunOptions } from './run-options.ts';
 import { FirstOperationsCheck } from './startup/first-operations.ts';
 import { TransactionConflictDetector } from './transaction-contention.ts';
 import { needsOf } from '../analysis/checks/table.ts';
+import type { LagTracker } from './lag-tracker.ts';
+import { renewConnections } from './renewed-client.ts';
 
 /** In a run with an audit, one of this many operations of the clients writes a marker key. */
 const AUDITED_MARKER_PERIOD = 6;
@@ -89,6 +91,7 @@ export interface WorkloadClientsOptions extends SharedStage {
   readonly random: ReseedableRandomGenerator;
   readonly ports: ClientDependencies;
   readonly goals: GoalRecorder | undefined;
+  readonly lag: LagTracker | undefined;
   /** The number of clients of the earlier workloads. */
   readonly firstClient: number;
 }
@@ -125,7 +128,8 @@ export class WorkloadClients {
     const { ratePerSecond } = load;
     const { beganNs, nodePids, nodesCpuNs } = context;
     this.#phases = context.phases;
-    const canContend = load.concurrency > 1 && !needsOf(workload).allowsLag;
+    const canContend =
+      load.concurrency > 1 && !needsOf(workload).allowsLag && workload.polling === undefined;
     const contention =
       isolation === undefined
         ? new KeyContentionCounter(workload, canContend, load.values === undefined)
@@ -181,10 +185,17 @@ export class WorkloadClients {
   /** Runs the measured clients until `end` aborts or the generator is exhausted. */
   async run(end: AbortSignal): Promise<void> {
     const { options, cluster, ports, firstClient } = this.#context;
-    const { clock, load } = options;
+    const {
+      clock,
+      load,
+      workload: { polling },
+      target,
+    } = options;
+    const renews = polling !== undefined && target.hasCostlyClients !== true;
     end.addEventListener('abort', () => this.#loadMeter.markEnd(clock.now()), { once: true });
     this.#firstUnusedProcess = await runGeneratorOnClients({
       ...ports,
+      ...(renews && { connect: renewConnections(ports.connect, clock, polling.connectionNs) }),
       recorder: this.#trackInFlight(ports.recorder),
       generator: this.#createFaultAwareGenerator(),
       pace: options.progressTimeoutNs === undefined ? this.#pace : this.#createRelievingPacer(),
@@ -230,6 +241,12 @@ export class WorkloadClients {
     return !failures.every(({ gate }) => gate.startsWith('every-'));
   }
 
+  /** Whether the staleness of an operation of the load determines how long the keys live. */
+  mayLengthenKeyLife({ invokedNs }: FinishedOperation): boolean {
+    const { outlivesLag } = this.#context.options.load;
+    return outlivesLag === 'always' || (outlivesLag === 'steady' && !this.#isUnderFault(invokedNs));
+  }
+
   get #loadMeter(): LoadMeter {
     return this.controlled?.measured?.meter ?? this.#load;
   }
@@ -273,7 +290,9 @@ export class WorkloadClients {
           return { type: 'invoke', invocation: markers.draw() };
         }
         const isUnderFault = this.#isUnderFault(nowNs);
-        const draw = generator.next(isUnderFault ? { ...request, isUnderFault } : request);
+        const keyAgeNsMin = this.#context.lag?.findKeyAgeNsMin(nowNs) ?? 0;
+        const isPlain = !isUnderFault && keyAgeNsMin === 0;
+        const draw = generator.next(isPlain ? request : { ...request, isUnderFault, keyAgeNsMin });
         if (draw.type === 'invoke') draws++;
         return draw;
       },

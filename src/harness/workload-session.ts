@@ -41,6 +41,9 @@ import { performFinalWrites } from './final-write-stage.ts';
 import { OutageWatch } from './outage-watch.ts';
 import { UnwrittenKeyTracker } from './unwritten-keys.ts';
 import type { NodeId } from '../contracts/names.ts';
+import type { CatchUpRecord } from '../results/catch-up.ts';
+import { awaitCatchUp } from './catch-up.ts';
+import { LagTracker } from './lag-tracker.ts';
 
 export interface WorkloadSessionContext {
   readonly options: RunOptions;
@@ -57,7 +60,7 @@ export type SharedFinalReadOptions = Pick<
 
 type WorkloadResult = Pick<
   UncheckedRunResult,
-  'hasMissingWrites' | 'load' | 'events' | 'epochs' | 'audit' | 'silentNodes'
+  'hasMissingWrites' | 'catchUp' | 'load' | 'events' | 'epochs' | 'audit' | 'silentNodes'
 >;
 
 export function toConnectOptions({ readMode, workload }: RunOptions): ConnectOptions {
@@ -80,6 +83,9 @@ export class WorkloadSession {
   readonly #losses: LostWriteProber;
   /** Undefined without a progress timeout, and for a workload file, whose writes Gong cannot interpret. */
   readonly #unwritten: UnwrittenKeyTracker | undefined;
+  /** Undefined unless the life of the keys or the final reads depend on the lag. */
+  readonly #lag: LagTracker | undefined;
+  #catchUp: CatchUpRecord | undefined;
   #clients: WorkloadClients | undefined;
   #finalReads: readonly Invocation[] = [];
   #finalReadsTookNs = 0;
@@ -101,6 +107,8 @@ export class WorkloadSession {
     this.outages = new OutageWatch(findLastHealNs);
     const hasFinalWrites = options.progressTimeoutNs !== undefined && !isModulePath(workload.name);
     this.#unwritten = hasFinalWrites ? new UnwrittenKeyTracker(workload, load) : undefined;
+    const tracksLag = load.outlivesLag !== undefined || this.#limits.catchUpNs > 0;
+    this.#lag = tracksLag ? new LagTracker(workload) : undefined;
     this.recorder = new HistoryRecorder({
       clock,
       sink: files.history,
@@ -108,6 +116,7 @@ export class WorkloadSession {
         // The clients may finish the key, so the prober must know the operation first.
         this.#losses.trackFinishedOperation(operation);
         this.#unwritten?.record(operation, isUnderFault);
+        this.#lag?.record(operation, this.#clients?.mayLengthenKeyLife(operation) === true);
         this.outages.record(operation, workload.mutations.includes(operation.invocation.f));
         if (!isEpochReader(operation.process)) this.#clients?.recordFinishedOperation(operation);
       },
@@ -121,7 +130,10 @@ export class WorkloadSession {
       stopsOnViolation: options.stopOnViolation === true,
       nowNs: () => clock.now(),
       faults,
-      release: (key) => this.#options.judge.markKeyFinished?.(key, this.recorder.eventCount),
+      release: (key) => {
+        this.#lag?.deleteKey(key);
+        this.#options.judge.markKeyFinished?.(key, this.recorder.eventCount);
+      },
     });
     this.#random = makeReseedableRandom(makeRandom(seed).fork('workload'));
     const generator = workload.generator(load, this.#random);
@@ -162,6 +174,7 @@ export class WorkloadSession {
       keys: this.#keys,
       epochs: this.#epochs,
       random: this.#random,
+      lag: this.#lag,
       ports: this.#createPorts(stage.cluster),
     });
     return this.#clients;
@@ -183,11 +196,35 @@ export class WorkloadSession {
       epochs: this.#epochs,
       generator: this.#keys.generator,
       invocations: this.#finalReads,
+      catchUp: (nodes) => this.#awaitCatchUp(nodes, stage),
       firstProcess: this.#clients?.firstUnusedProcess ?? 0,
       needsLeader: this.#doAllReadsNeedLeader,
       report: (finding) => stage.report({ ...finding, sentence: this.#subject + finding.sentence }),
     });
     this.#finalReadsTookNs = clock.now() - beganNs;
+  }
+
+  async #awaitCatchUp(nodes: readonly NodeId[], stage: SharedFinalReadOptions): Promise<boolean> {
+    const { workload, target, hasWeakReads, replicasBehind = [], clock } = this.#options;
+    const [lag, waitNs] = [this.#lag, this.#limits.catchUpNs];
+    if (lag === undefined || waitNs === 0 || stage.hasFailed()) return true;
+    const record = await awaitCatchUp({
+      ...this.#createPorts(stage.cluster),
+      lag,
+      workload,
+      nodes,
+      mayLag: (node) =>
+        hasWeakReads === true &&
+        (replicasBehind.includes(node) || stage.observer.status(node)?.role !== 'leader'),
+      renewsConnections: target.hasCostlyClients !== true,
+      waitNs,
+      firstProcess: this.#losses.nextProcess,
+      signal: stage.signal,
+    });
+    if (stage.signal.aborted) return true;
+    this.#catchUp = record;
+    this.#files.cluster.append({ time: clock.now(), type: 'catch-up', ...record });
+    return !record.isStoreBehind;
   }
 
   async performFinalWrites(
@@ -299,6 +336,7 @@ export class WorkloadSession {
   describeResult(): WorkloadResult {
     return {
       hasMissingWrites: this.#losses.hasMissingWrites,
+      catchUp: this.#catchUp,
       load: this.#clients?.getLoadGenerationStats(),
       events: this.recorder.eventCount,
       epochs: this.#epochs?.describeCoverage(),

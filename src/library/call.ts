@@ -131,6 +131,10 @@ function toRequest(command: string, given: unknown, files: unknown): CallRequest
     return { options: others, operands: [directories].flat().map(String) };
   }
   const operands = command === 'check' ? [files].flat() : [];
+  if (command === 'stale') {
+    operands.push(...[options['file'] ?? []].flat());
+    delete options['file'];
+  }
   // The standard input of the child only signals the end of this process.
   if (!operands.every((one): one is string => typeof one === 'string' && one !== '-'))
     throw refuse('invalid file', 'the first argument must be the path of a history or of a run');
@@ -154,7 +158,7 @@ export function assertPassed(result: { readonly exit: number }): void {
   // A promise has no exit code.
   if (typeof result?.exit !== 'number')
     throw new TypeError(
-      'assertPassed needs the awaited result of run, hunt, bench, compare or check',
+      'assertPassed needs the awaited result of run, hunt, bench, compare, stale or check',
     );
   if (result.exit === EXIT.pass) return;
   const { text = '', errors = [], page } = transcripts.get(result) ?? {};

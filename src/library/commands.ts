@@ -1,6 +1,8 @@
 import type { BenchJson } from '../experiments/bench/document.ts';
 import type { ComparisonDocument } from '../experiments/compare/document.ts';
 import type { HuntResult } from '../experiments/hunt/result.ts';
+import type { ThresholdResult } from '../analysis/statistics/snapshot.ts';
+import type { StalenessJson } from '../experiments/stale/publish.ts';
 import type { RunJson } from '../report/json.ts';
 import type { CheckCommandJsonLine } from '../results/check-line.ts';
 import { callCommand } from './call.ts';
@@ -10,6 +12,7 @@ import type {
   CompareOptions,
   HuntOptions,
   RunOptions,
+  StaleOptions,
 } from './options.ts';
 
 /** The object that the command prints with `--json`, and its exit code. */
@@ -33,6 +36,13 @@ export function bench(options: BenchOptions = {}): Result<BenchJson> {
 /** Performs `gong compare`, like `run`. */
 export function compare(options: CompareOptions): Result<ComparisonDocument> {
   return callCommand('compare', options);
+}
+
+/** Performs `gong stale`: the probe of a store, or with `file` the measurement of a history or a run. */
+export function stale(
+  options: StaleOptions,
+): Result<StalenessJson & { readonly thresholds: readonly ThresholdResult[] }> {
+  return callCommand('stale', options);
 }
 
 /** Performs `gong check` for a history file or a run directory, or with `merge` for several logs. */

@@ -8,7 +8,7 @@
 export type { FaultContext, NemesisDefinition } from '../contracts/custom-nemesis.ts';
 export type { RecordedOperation, WorkloadDefinition } from '../contracts/custom-workload.ts';
 export { assertPassed } from './call.ts';
-export { bench, check, compare, hunt, run } from './commands.ts';
+export { bench, check, compare, hunt, run, stale } from './commands.ts';
 export { defineNemesis, defineWorkload } from './define.ts';
 export type {
   BenchOptions,
@@ -16,4 +16,5 @@ export type {
   CompareOptions,
   HuntOptions,
   RunOptions,
+  StaleOptions,
 } from './options.ts';

@@ -72,6 +72,18 @@ export interface CompareOptions
       force: boolean;
     }> {}
 
+/** The flags of `gong stale`, in camel case. */
+export interface StaleOptions
+  extends
+    TableOptions<NamesIn<'stale'>>,
+    Pick<CheckOptions, 'model' | 'merge' | 'format' | 'nil' | 'initial' | 'mapping' | 'timeUnit'>,
+    CallControl,
+    Optional<{
+      /** A history or a run directory, or with `merge` several logs, instead of a probe. */
+      file: string | readonly string[];
+      csv: string;
+    }> {}
+
 /** The flags of `gong check`, in camel case. */
 export interface CheckOptions
   extends

@@ -10,7 +10,7 @@ import { describeAnomaly } from './text/anomalies.ts';
 import { describeAuditOmission } from './text/audit.ts';
 import { describeUntestedFailover } from './text/faults.ts';
 import { describeEarlyStop } from './text/run-details.ts';
-import { describeThreshold, listThresholdResults } from './thresholds.ts';
+import { describeThreshold, exitCodeOfThreshold, listThresholdResults } from './thresholds.ts';
 import { viewVerdict } from './verdicts/index.ts';
 import { describeLingeringDamage } from './lingering-damage.ts';
 
@@ -127,10 +127,10 @@ function listThresholds(run: RunResults): readonly SuiteResult[] {
     if (kept) return { ...passedResult(text), line };
     return {
       status: 'failed',
-      exit: EXIT.thresholdBroken,
+      exit: exitCodeOfThreshold(threshold),
       name: text,
       type: 'threshold',
-      title: 'Threshold broken',
+      title: threshold.isUnproven === true ? 'Threshold not proven' : 'Threshold broken',
       sentence: `${text}: ${shown}`,
       line,
       message: line,

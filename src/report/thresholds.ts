@@ -1,6 +1,7 @@
 import type { ThresholdResult } from '../analysis/statistics/snapshot.ts';
 import type { ThresholdLine } from './browser/data.ts';
 import type { RunResults } from './record.ts';
+import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 
 /** Returns the threshold results in command-line order. */
 export function listThresholdResults({
@@ -11,8 +12,18 @@ export function listThresholdResults({
 }
 
 /** Formats a result such as `passed  p99(read) < 50ms: p99(read) 41 ms`. */
-export function describeThreshold({ text, shown, kept }: ThresholdResult): string {
-  return `${kept ? 'passed' : 'BROKEN'}  ${text}: ${shown}`;
+export function describeThreshold(threshold: ThresholdResult): string {
+  return `${describeThresholdStatus(threshold)}  ${threshold.text}: ${threshold.shown}`;
+}
+
+export function describeThresholdStatus({ kept, isUnproven }: ThresholdResult): string {
+  if (kept) return 'passed';
+  return isUnproven === true ? 'NOT PROVEN' : 'BROKEN';
+}
+
+export function exitCodeOfThreshold({ kept, isUnproven }: ThresholdResult): ExitCode {
+  if (kept) return EXIT.pass;
+  return isUnproven === true ? EXIT.provedNothing : EXIT.thresholdBroken;
 }
 
 /** Returns the thresholds on a quantity that a chart of a run shows. */
@@ -27,5 +38,5 @@ export function listThresholdLines(results: readonly ThresholdResult[]): readonl
 const CHARTED_METRICS = [
   ['latency', /^(?:p\d+|max|mean)\b/],
   ['throughput', /^rate\s*(?:[<>]|\(\s*\*)/],
-  ['staleness', /^(?:staleness|convergence)\b/],
+  ['staleness', /^(?:staleness|visibility|convergence)\b/],
 ] as const;

@@ -13,6 +13,7 @@ import type { NodeExitDetails } from './node-exit.ts';
 import { LineWriter } from './line-writer.ts';
 import type { PLANTED_BUG_EVENT_NAME } from './planted-bug.ts';
 import { readCompleteLines } from './complete-lines.ts';
+import type { CatchUpRecord } from './catch-up.ts';
 
 /** The status that a node reported. Fields that it did not report are null. */
 export interface ObservedStatus {
@@ -148,6 +149,8 @@ export type ClusterEvent = { readonly time: number } & (
     } & FaultIdentity)
   /** Written after the clients have stopped, when the fault's evidence is complete. */
   | ({ readonly type: 'fault' } & FaultRecord)
+  /** Written after the final reads of a run that waits for its nodes to catch up. */
+  | ({ readonly type: 'catch-up' } & CatchUpRecord)
   /** Written when the audit has ended. */
   | ({ readonly type: 'audit' } & AuditRecord)
   /** Written before the cluster stops, if the nodes ran under the system call filter. */

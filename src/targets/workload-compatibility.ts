@@ -6,6 +6,8 @@ import { namedWorkloads, workloads } from '../../workloads/index.ts';
 import { isModulePath } from '../lib/module-path.ts';
 import { usageError } from '../lib/failure-message.ts';
 import { describeForClients } from './renamed-functions.ts';
+import { staleness } from '../../workloads/staleness.ts';
+import { visibility } from '../../workloads/visibility.ts';
 
 const WORKLOAD_DEFAULT = defined(workloads.get('register'), 'the default workload is missing');
 
@@ -22,6 +24,7 @@ export interface WorkloadChoice {
 
 /**
  * Returns the requested workload, or else the default, or else the first one the target supports.
+ * For a target without `cas`, `visibility` replaces `staleness`.
  *
  * @throws UserError (`usage`, GONG-E147) when the target supports neither it nor a fallback
  */
@@ -33,10 +36,11 @@ export function chooseWorkload(
   const wanted = requested ?? WORKLOAD_DEFAULT;
   const mismatch = findWorkloadMismatch(target, promise, wanted);
   if (mismatch === undefined) return { workload: wanted, workloadNote: undefined };
-  const workload =
-    requested ??
-    [...workloads.values()].find((one) => findWorkloadMismatch(target, promise, one) === undefined);
-  if (workload === undefined || workload === requested) throw mismatch;
+  const substitutes = requested === staleness ? [visibility] : [];
+  const workload = (requested === undefined ? [...workloads.values()] : substitutes).find(
+    (one) => findWorkloadMismatch(target, promise, one) === undefined,
+  );
+  if (workload === undefined) throw mismatch;
   return {
     workload,
     workloadNote: `using workload ${workload.name}, because ${mismatch.message}: ${mismatch.why}`,

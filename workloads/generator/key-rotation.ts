@@ -12,6 +12,8 @@ import { pickWeighted, sum } from './weighted.ts';
 
 /** Under a fault, each key in the colder half of the slots gets one operation in this time. */
 const COLD_KEY_INTERVAL_NS = 50 * MILLISECOND;
+/** A key that outlives the lag gets at most this many further operations, so that it can be checked. */
+const LAGGING_KEY_OPS_MAX = 50_000;
 
 export interface KeyRotationOptions {
   /** The relative probability of each active key. */
@@ -44,6 +46,7 @@ interface ActiveKey {
   unknown: number;
   /** When the key was last drawn under a fault. */
   drawnNs: number;
+  firstDrawnNs: number | undefined;
 }
 
 /**
@@ -144,7 +147,10 @@ export class RotatingKeyOperationSource implements OperationSource {
     active.inFlight++;
     const { keyOps, keyOpsUnderFault = keyOps } = this.#options;
     const extra = request.isUnderFault === true ? keyOpsUnderFault - keyOps : 0;
-    if (--active.operationsLeft + extra <= 0) this.#replaceKeyInSlot(slot);
+    const isYoung =
+      request.nowNs - (active.firstDrawnNs ??= request.nowNs) < (request.keyAgeNsMin ?? 0);
+    if (--active.operationsLeft + (isYoung ? LAGGING_KEY_OPS_MAX : extra) <= 0)
+      this.#replaceKeyInSlot(slot);
     return draw;
   }
 
@@ -177,6 +183,7 @@ export class RotatingKeyOperationSource implements OperationSource {
       inFlight: 0,
       unknown: 0,
       drawnNs: -Infinity,
+      firstDrawnNs: undefined,
     };
   }
 }

@@ -10,8 +10,12 @@ export async function readClusterEvents(clusterLog: string): Promise<readonly Cl
   }
 }
 
-/** Returns the start of a run's final reads, and of each round of its audit. */
+/**
+ * Returns the start of a run's final reads, and of each round of its audit. No read is final if the
+ * whole store was still behind, in which case the run fails for that reason.
+ */
 export function listFinalRoundsNs(events: readonly ClusterEvent[]): readonly number[] {
+  if (events.some((event) => event.type === 'catch-up' && event.isStoreBehind)) return [];
   return events.flatMap((event) => {
     if (event.type === 'stage') return event.stage === 'final-reads' ? event.time : [];
     if (event.type !== 'audit') return [];

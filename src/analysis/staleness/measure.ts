@@ -15,6 +15,9 @@ import { encodeRegisterOperations, MISSING_INDEX, READ_KIND } from './effects.ts
 import { analyzeRegister, type RegisterAnalysis } from './register.ts';
 import { forEachReadAfterWrite, TimeSinceWriteHistogram } from './time-since-write.ts';
 import type { CorruptReadReason } from './versions.ts';
+import { GuaranteeExposure } from './exposure.ts';
+import type { ReadGuarantee } from './guarantees.ts';
+import { type NodeObservations, VisibilityCollector } from './visibility.ts';
 
 /** A provably stale read. */
 export interface StaleRead {
@@ -70,6 +73,9 @@ export interface StalenessMeasurements extends ConsistencyMeasures {
   readonly missing: readonly MissingWrites[];
   /** From `findConflictingReads`. */
   readonly conflictAgesNs: readonly number[];
+  readonly observations: readonly NodeObservations[];
+  /** See `GuaranteeExposure`. */
+  readonly unexercised: readonly ReadGuarantee[];
 }
 
 export interface MeasureOptions {
@@ -94,6 +100,7 @@ export function measureStaleness(
   const { columns, starts } = groupByKey(history);
   const refused = collectFailedValues(history, model);
   const reads = new ReadStalenessTotals();
+  const [visibility, exposure] = [new VisibilityCollector(history), new GuaranteeExposure()];
   const missing: MissingWrites[] = [];
   const conflictAgesNs: number[] = [];
   // One register at a time, so that only those that need a search stay in memory.
@@ -107,6 +114,9 @@ export function measureStaleness(
       if (gone !== undefined) missing.push(gone);
       const late = register.late.filter(({ row }) => gone?.readRows.has(row) !== true);
       reads.addRegisterReads({ ...register, late });
+      exposure.addRegister({ ...register, late });
+      // A lost write has no time to visibility.
+      if (gone?.isConclusive !== true) visibility.addRegister(register);
       for (const ageNs of findConflictingReads(register)) conflictAgesNs.push(ageNs);
       yield register;
     }
@@ -119,6 +129,8 @@ export function measureStaleness(
     ...(hasLoss ? invalidateAfterLoss(consistency) : consistency),
     missing,
     conflictAgesNs,
+    observations: visibility.observations,
+    unexercised: exposure.listUnexercised(),
   };
 }
 

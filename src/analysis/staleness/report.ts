@@ -7,6 +7,10 @@ import type { UnmeasuredReadCount } from './measure.ts';
 import type { NodeStalenessRow } from './rows.ts';
 import type { StaleShareCurve } from './time-since-write.ts';
 import type { CorruptReadReason } from './versions.ts';
+import { formatDuration } from '../../lib/duration.ts';
+import type { FaultWindow } from '../../results/verdict.ts';
+import type { LagCurves } from './lag-curves.ts';
+import type { NodeBehind, NodeVisibility } from './visibility-summary.ts';
 
 /** The schema version of the output of `gong stale --json`. */
 export const STALENESS_SCHEMA = 1;
@@ -61,11 +65,13 @@ export interface ReportedMissingWrites {
 export type StalenessSummary = Pick<
   StalenessReport,
   'readMode' | 'rows' | 'unmeasured' | 'missingWrites' | 'delta'
->;
+> &
+  // Earlier releases did not store these fields.
+  Partial<Pick<StalenessReport, 'visibility' | 'behind'>>;
 
 export function summarizeStaleness(report: StalenessReport): StalenessSummary {
-  const { readMode, rows, unmeasured, missingWrites, delta } = report;
-  return { readMode, rows, unmeasured, missingWrites, delta };
+  const { readMode, rows, unmeasured, missingWrites, delta, visibility, behind } = report;
+  return { readMode, rows, unmeasured, missingWrites, delta, visibility, behind };
 }
 
 const MISSING_WRITE_NOUNS = {
@@ -77,6 +83,14 @@ const MISSING_WRITE_NOUNS = {
 /** Formats the counts as `2 lost writes, 1 rolled-back write`. */
 export function formatMissingWrites(missing: readonly ReportedMissingWrites[]): string {
   return missing.map(({ kind, writes }) => plural(writes, MISSING_WRITE_NOUNS[kind])).join(', ');
+}
+
+export function describeNodeBehind({ node, ageNs, waitedNs }: NodeBehind): string {
+  const name = node ?? 'the store';
+  if (waitedNs !== null)
+    return `${name} never caught up: writes were not visible after ${formatDuration(waitedNs)}`;
+  const age = ageNs === null ? '' : `, and was ${formatDuration(ageNs)} behind at the end`;
+  return `${name} stopped advancing${age}, so the history proves no upper limit`;
 }
 
 export function countUnmeasuredReads({ unmeasured }: StalenessSummary): number {
@@ -91,6 +105,14 @@ export interface StalenessReport {
   readonly rows: readonly NodeStalenessRow[];
   /** The reads by the time since the write: one curve for all nodes, followed by one per node. */
   readonly timeSinceWrite: readonly StaleShareCurve[];
+  /** One entry for each node; none without timestamps. */
+  readonly visibility: readonly NodeVisibility[];
+  readonly behind: readonly NodeBehind[];
+  /** The data of the page's charts; empty without timestamps. */
+  readonly charts: {
+    readonly nodes: readonly LagCurves[];
+    readonly faults: readonly FaultWindow[];
+  };
   readonly unmeasured: readonly UnmeasuredReadCount[];
   /** The stale reads in invocation order. */
   readonly stale: readonly ReportedStaleRead[];

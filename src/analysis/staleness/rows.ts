@@ -55,7 +55,7 @@ export function servingNodeOf({ servedBy, node }: StaleRead['read']): string | n
 }
 
 /** Orders node names naturally, so that n2 precedes n10. */
-function compareNodeNames(a: string, b: string): number {
+export function compareNodeNames(a: string, b: string): number {
   return a.length === b.length ? (a < b ? -1 : 1) : a.length - b.length;
 }
 

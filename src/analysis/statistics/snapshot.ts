@@ -54,6 +54,8 @@ export interface ThresholdResult {
   /** Nanoseconds, a ratio from 0 to 1, operations per second, or a number of operations. */
   readonly unit: 'ns' | 'ratio' | 'perSecond' | 'count';
   readonly kept: boolean;
+  /** Set if the threshold is not kept because the measurements neither meet nor break it. */
+  readonly isUnproven?: true;
   /** A remark on the value, which `shown` also contains. */
   readonly note?: string;
   /** For a latency of a run: the operations that the value omits because they timed out, if any. */

@@ -1,17 +1,10 @@
 import { assertNever } from '../../lib/assert.ts';
-import { formatDuration } from '../../lib/duration.ts';
 import { LatencyHistogram, type LatencySummary } from '../statistics/latency.ts';
 import type { Phase } from '../statistics/phase.ts';
-import { boundStaleness } from '../staleness/bounds.ts';
-import {
-  countUnmeasuredReads,
-  formatMissingWrites,
-  type StalenessReport,
-} from '../staleness/report.ts';
+import type { StalenessReport } from '../staleness/report.ts';
 import type { RunStatisticsSnapshot, ThresholdResult } from '../statistics/snapshot.ts';
 import type { UnavailabilitySnapshot } from '../statistics/unavailability.ts';
 import {
-  type ComparisonOperator,
   ANY_OPERATION_WILDCARD,
   type LatencyStatistic,
   type Metric,
@@ -20,13 +13,8 @@ import {
 } from './threshold.ts';
 import { plural } from '../../lib/text.ts';
 import type { EventualResult } from '../../results/eventual.ts';
-
-type StalenessMetric = Extract<Metric, { readonly type: 'staleness' }>;
-
-const QUANTILE_SHARES = { p50: 0.5, p99: 0.99, max: 1 } as const;
-
-/** A measured value, or the reason why there is none. */
-export type MetricValueOrReason = number | { readonly why: string };
+import { evaluateStaleness } from './staleness-threshold.ts';
+import { buildThresholdResult, type MetricValueOrReason, withNote } from './threshold-value.ts';
 
 /** Evaluates a threshold. A threshold with nothing to measure fails. */
 export function evaluateThreshold(
@@ -68,110 +56,6 @@ function measureConvergence(
   const why = anomalies[0]?.sentence ?? undecided ?? caveat;
   if (why !== undefined) return { why };
   return times?.[`${statistic}Ns`] ?? { why: 'no update could be measured' };
-}
-
-function withNote(result: ThresholdResult, note: string): ThresholdResult {
-  return { ...result, note, shown: `${result.shown} (${note})` };
-}
-
-/**
- * Evaluates a staleness threshold. It passes only if it holds for the measured reads and for both
- * bounds on all reads. A corrupt read or a lost write fails it, because that is worse than any delay.
- *
- * @param staleness - undefined if staleness could not be measured
- */
-export function evaluateStaleness(
-  threshold: Threshold,
-  metric: StalenessMetric,
-  staleness: StalenessReport | undefined,
-): ThresholdResult {
-  const measured = measureStaleness(metric, staleness);
-  const resultOf = (value: MetricValueOrReason): ThresholdResult =>
-    buildThresholdResult(threshold, `${metric.name}(${metric.statistic})`, value);
-  if (typeof measured !== 'number' || staleness === undefined) return resultOf(measured);
-  const [isTime, isMax] = [metric.name === 'staleness', metric.statistic === 'max'];
-  const { least, most } = boundStaleness(
-    staleness,
-    isTime ? 'ns' : 'versions',
-    QUANTILE_SHARES[metric.statistic],
-  );
-  const [ofMeasured, ofLeast, ofMost] = [resultOf(measured), resultOf(least), resultOf(most)];
-  const isRaised = least > Math.ceil(measured) && (isMax || (ofMeasured.kept && !ofLeast.kept));
-  const source = isMax ? `from ${isTime ? 'Δ' : 'k'}-atomicity` : 'in every order of the writes';
-  const result = isRaised ? withNote(ofLeast, source) : ofMeasured;
-  if (!result.kept || (ofLeast.kept && ofMost.kept)) return result;
-  const reads = plural(countUnmeasuredReads(staleness), 'read');
-  return resultOf({ why: `${reads} could not be measured and may break the limit` });
-}
-
-function measureStaleness(
-  { name, statistic }: StalenessMetric,
-  staleness: StalenessReport | undefined,
-): MetricValueOrReason {
-  const [all] = staleness?.rows ?? [];
-  const corrupt = staleness?.corrupt.length ?? 0;
-  if (corrupt > 0) return { why: `${plural(corrupt, 'read')} returned a corrupt value` };
-  const missing = staleness?.missingWrites ?? [];
-  if (missing.length > 0) return { why: `the final reads show ${formatMissingWrites(missing)}` };
-  if (staleness?.k.value === null)
-    return { why: 'no staleness explains the history: writes were lost or reordered' };
-  if (all === undefined || all.reads === 0) return { why: 'no read could be measured' };
-  if (name === 'versions') {
-    return { p50: all.versionsP50, p99: all.versionsP99, max: all.versionsMax }[statistic];
-  }
-  const late =
-    staleness?.delta === null
-      ? null
-      : { p50: all.p50Ns, p99: all.p99Ns, max: all.maxNs }[statistic];
-  return (
-    late ?? { why: `the history has no timestamps; set a limit on versions(${statistic}) instead` }
-  );
-}
-
-export function buildThresholdResult(
-  threshold: Threshold,
-  name: string,
-  measured: MetricValueOrReason,
-): ThresholdResult {
-  const { text, comparator, limit, unit } = threshold;
-  if (typeof measured !== 'number') {
-    return { text, value: null, shown: measured.why, limit, unit, kept: false };
-  }
-  const kept = compareWithLimit(measured, comparator, limit);
-  const shown = `${name} ${formatMeasuredValue({ value: measured, limit, unit })}`;
-  return { text, value: measured, shown, limit, unit, kept };
-}
-
-/** Formats a measured value. It is shown unrounded if rounding would make it equal its limit. */
-export function formatMeasuredValue({
-  value,
-  limit,
-  unit,
-}: Pick<ThresholdResult, 'limit' | 'unit'> & { readonly value: number }): string {
-  switch (unit) {
-    case 'ns': {
-      const isClose = value !== limit && formatDuration(value) === formatDuration(limit);
-      return isClose ? `${value / 1e6} ms` : formatDuration(value);
-    }
-    case 'ratio':
-      return `${roundDistinctFromLimit(value * 100, limit * 100, 2)} %`;
-    case 'perSecond':
-      return `${roundDistinctFromLimit(value, limit, value < 10 ? 2 : 0)}/s`;
-    case 'count':
-      return Number.isInteger(value) ? String(value) : roundDistinctFromLimit(value, limit, 2);
-    default:
-      return assertNever(unit);
-  }
-}
-
-function roundDistinctFromLimit(value: number, limit: number, digits: number): string {
-  const short = value.toFixed(digits);
-  return value !== limit && Number(short) === limit ? String(value) : short;
-}
-
-function compareWithLimit(value: number, comparator: ComparisonOperator, limit: number): boolean {
-  if (value === limit) return comparator.endsWith('=');
-  return comparator.startsWith('<') ? value < limit : value > limit;
 }
 
 /** A metric that the clients measure during the run, without analyzing the history. */

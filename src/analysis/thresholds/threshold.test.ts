@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { PhaseTracker } from '../statistics/phase.ts';
 import { RunStatistics, type RunStatisticsSnapshot } from '../statistics/run-statistics.ts';
 import { parseThreshold, type Threshold } from './threshold.ts';
-import { evaluateThreshold, formatMeasuredValue } from './threshold-result.ts';
+import { evaluateThreshold } from './threshold-result.ts';
+import { formatMeasuredValue } from './threshold-value.ts';
 
 const FUNCTIONS = ['read', 'write', 'cas'];
 const MS = 1_000_000;

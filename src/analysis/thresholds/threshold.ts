@@ -29,10 +29,13 @@ export type Metric =
   | { readonly type: 'ok' | 'errors'; readonly f: string; readonly phase?: Phase }
   /** The number of ok operations per second. */
   | { readonly type: 'rate'; readonly f: string; readonly phase?: Phase }
-  /** The provable staleness of reads, in time or in versions. A fresh read counts as 0. */
+  /**
+   * The provable staleness of reads, in time or in versions, with 0 for a fresh read; or the time to
+   * visibility of the writes on the slowest node.
+   */
   | {
       readonly type: 'staleness';
-      readonly name: 'staleness' | 'versions';
+      readonly name: 'staleness' | 'versions' | 'visibility';
       readonly statistic: StalenessStatistic;
     }
   /** See `ConvergenceTimes`. */
@@ -75,6 +78,7 @@ const METRIC_NAMES: readonly string[] = [
   'rate',
   'staleness',
   'versions',
+  'visibility',
   'convergence',
   'messages',
 ];
@@ -86,7 +90,7 @@ const NAME_TOKEN_PATTERN = /[^\s(),<>=]+/y;
  * - `unavailable < 3s`, `unavailable(mutations) < 3s`, `unavailable(write) < 3s`
  * - `ok(write) > 99%`, `ok > 99%`, `ok(read, fault) > 50%`, `errors < 1%`
  * - `rate(read) > 100/s`, `rate > 500/s`
- * - `staleness(max) < 200ms`, `versions(max) < 2`, `convergence(max) < 1s`; also p50, p99
+ * - `staleness(max) < 200ms`, `versions(max) < 2`, `visibility(p99) < 1s`, `convergence(max) < 1s`; also p50, p99
  * - `messages < 30`
  *
  * @param functions - the operation types of the workload
@@ -132,7 +136,7 @@ function readMetric(reader: Tokenizer, functions: readonly string[]): Metric {
   }
   if (name.text === 'messages') return { type: 'messages' };
   if (name.text === 'convergence') return { type: 'convergence', statistic: readQuantile(reader) };
-  if (name.text === 'staleness' || name.text === 'versions')
+  if (name.text === 'staleness' || name.text === 'versions' || name.text === 'visibility')
     return { type: 'staleness', name: name.text, statistic: readQuantile(reader) };
   const hasArguments = reader.consume(/\(/y) !== undefined;
   const isUnavailable = name.text === 'unavailable';

@@ -13,13 +13,16 @@ export function addStaleCommand(
   const { program, perform, setExit } = context;
   const stale = program
     .command('stale')
-    .description('measure read staleness in a recorded history, or compare read modes')
-    .argument('[file]', 'history file or run directory, such as results/latest')
+    .description('measure how stale the reads of a store or of a recorded history are')
+    .argument(
+      '[file]',
+      'history file or run directory, such as results/latest; without it, probe the store of --target',
+    )
     .option('--model <name>', `data model of the history: ${names?.models ?? ''}`)
     .addOption(
       repeatableOption(
         '--threshold <condition>',
-        "exit with 3 unless the condition holds, such as 'staleness(max) < 200ms' or " +
+        "exit with 3 unless the condition holds, such as 'visibility(p99) < 1s', 'staleness(max) < 200ms' or " +
           "'versions(p99) < 2'; statistics are p50, p99 and max; repeatable",
       ),
     )
@@ -34,9 +37,8 @@ export function addStaleCommand(
     .optionsGroup('')
     .option(
       '--read-modes <modes>',
-      'instead of reading a file, run these read modes (comma-separated, or all) with the ' +
-        'same load and faults and compare them; the options of gong run below apply to these ' +
-        'runs',
+      'run these read modes (comma-separated, or all) with the same load and faults, and compare ' +
+        'them; the options of gong run below apply to these runs and to a probe',
     );
   addFlags(stale, listOptionsIn('stale'));
   stale.action(async (file: string | undefined, flags: StaleFlags) => {

@@ -10,10 +10,8 @@ import {
 } from '../../analysis/statistics/load-measurement.ts';
 import { measureLatencyWithTimeouts } from '../../analysis/statistics/latency-with-timeouts.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
-import {
-  buildThresholdResult,
-  formatMetricName,
-} from '../../analysis/thresholds/threshold-result.ts';
+import { formatMetricName } from '../../analysis/thresholds/threshold-result.ts';
+import { buildThresholdResult } from '../../analysis/thresholds/threshold-value.ts';
 import {
   ANY_OPERATION_WILDCARD,
   type Metric,

@@ -26,6 +26,8 @@ import type { JudgeVerdict } from '../../results/verdict.ts';
 import { documentedAnomalies } from './documented-anomalies.ts';
 import { excuseKnownViolations, formatUtcDate, type KnownViolationsFile } from './expectations.ts';
 import type { RecordedRun, RunContext } from './record.ts';
+import { checkCatchUpGate } from './lag-measurement.ts';
+import { suggestReplicasFlag } from './replicas.ts';
 
 /** The checker's time budget after an interruption, when the user wants a quick exit. */
 const INTERRUPTED_CHECK_BUDGET_NS = 5_000_000_000;
@@ -84,7 +86,7 @@ export async function analyzeRun(
     interrupted: control.signal.aborted,
     endedEarly: result?.endedEarly ?? null,
     errors: errors.map((error) => ({ ...toRunError(error), exit: exitCodeOf(error) })),
-    notes: recorded.notes,
+    notes: [...recorded.notes, ...suggestReplicasFlag(config, assessment?.anomalies)],
     gatesKept: result?.passedGates ?? [],
     // An interrupted run does not wait for the nodes to respond.
     silentNodes: control.signal.aborted ? [] : (result?.silentNodes ?? []),
@@ -122,10 +124,11 @@ async function measureStaleness(
 ): Promise<StalenessReport | undefined> {
   if (result?.statistics === undefined) return undefined;
   const hasLimit = config.thresholds.some(({ metric }) => metric.type === 'staleness');
-  if (hasLimit && result.isComplete) return reads.staleness();
+  if ((hasLimit && result.isComplete) || result.catchUp !== undefined) return reads.staleness();
   if (config.workload.countsUp !== true) return undefined;
   const { size } = statSync(paths.history);
-  const isSmall = size > 0 && size <= MEASURED_HISTORY_BYTES_MAX;
+  const isSmall =
+    size > 0 && (size <= MEASURED_HISTORY_BYTES_MAX || config.workload.polling !== undefined);
   return isSmall || result.hasMissingWrites ? reads.staleness() : undefined;
 }
 
@@ -139,10 +142,12 @@ async function checkHistory(
   hooks.onStage?.('judge');
   const [budget, { model }] = [checkerBudget(recorded, context), config.workload];
   let verdict = await checker.verdict(budget, result?.epochs);
-  // A model that allows stale reads also accepts the final reads after a lost write. The manifest
-  // then names the workload's strict model, so that `gong check` reaches the same verdict.
-  const hasLoss = staleness?.missingWrites.some(({ kind }) => kind !== 'possibly-lost') === true;
-  if (hasLoss && verdict.valid !== false && verdict.model !== model) {
+  // A model that allows stale reads also accepts the final reads after a lost write, and the value of
+  // a failed one. The manifest then names the workload's strict model, so that `gong check` reaches
+  // the same verdict.
+  const { missingWrites = [], corrupt = [] } = staleness ?? {};
+  const hasLoss = missingWrites.some(({ kind }) => kind !== 'possibly-lost');
+  if ((hasLoss || corrupt.length > 0) && verdict.valid !== false && verdict.model !== model) {
     await writeManifest(paths.manifest, { ...(await readManifest(paths.manifest)), model });
     ({ verdict } = await judgeFile(paths.history, { ...budget, model }));
   }
@@ -184,7 +189,11 @@ function evaluateThresholds(
   };
   // Exit code 5 would hide a stall.
   const hasStalled = findings.some(({ severity }) => severity === 'stall');
-  return { statistics, gateFailures: hasStalled ? [] : checkDeliveryGate(limits, statistics) };
+  const gateFailures = [
+    ...checkDeliveryGate(limits, statistics),
+    ...checkCatchUpGate(limits, result?.catchUp),
+  ];
+  return { statistics, gateFailures: hasStalled ? [] : gateFailures };
 }
 
 async function saveMeasurements(

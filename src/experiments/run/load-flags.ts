@@ -17,9 +17,15 @@ const WORKLOAD_SETTING_PREFIX = 'workload.';
 /**
  * Parses the options that define the client load.
  *
+ * @param readNodes - the number of nodes that a polling workload reads from
  * @throws UserError (`usage`): GONG-E161 for a bad workload setting, GONG-E062 for a bad value
  */
-export function parseLoadFlags(flags: RunFlags, workload: Workload, nodes = 1): ClientLoadSettings {
+export function parseLoadFlags(
+  flags: RunFlags,
+  workload: Workload,
+  nodes = 1,
+  readNodes: number = nodes,
+): ClientLoadSettings {
   const { keyOps, values, rate, bin } = flags;
   const isIdle = bin !== undefined && isZeroRate(rate);
   const concurrency = flags.concurrency.replace(/^(\d+)n$/, (_, each) =>
@@ -28,7 +34,7 @@ export function parseLoadFlags(flags: RunFlags, workload: Workload, nodes = 1): 
   const isCustom = isModulePath(workload.name);
   if (
     values !== undefined &&
-    (isCustom || needsOf(workload).spansKeys || needsOf(workload).allowsLag)
+    (isCustom || workload.polling || needsOf(workload).spansKeys || needsOf(workload).allowsLag)
   ) {
     throw usageError({
       code: 'GONG-E503',
@@ -39,7 +45,7 @@ export function parseLoadFlags(flags: RunFlags, workload: Workload, nodes = 1): 
       fix: 'remove --values',
     });
   }
-  return {
+  const load = {
     concurrency: parseIntegerFlag('--concurrency', concurrency, { min: 1, max: CONCURRENCY_MAX }),
     keyOps: parseIntegerFlag('--key-ops', keyOps, { min: 1, max: 1_000_000 }),
     values:
@@ -50,6 +56,14 @@ export function parseLoadFlags(flags: RunFlags, workload: Workload, nodes = 1): 
         ? workload.defaultRatePerSecond
         : parseRateFlag('--rate', rate),
     settings: resolveWorkloadSettings(workload, pickWorkloadSettings(flags.set)),
+  };
+  const { polling } = workload;
+  if (polling === undefined) return load;
+  return {
+    ...load,
+    concurrency: polling.countClients(readNodes, load.concurrency),
+    ratePerSecond: undefined,
+    polling: { nodes: readNodes, writesPerSecond: load.ratePerSecond ?? polling.writesPerSecond },
   };
 }
 

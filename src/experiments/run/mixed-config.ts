@@ -34,6 +34,7 @@ function explainSoleWorkload(config: RunConfig): string | undefined {
   if (namedWorkloads.get(workload.name) === undefined) return OF_WORKLOAD_FILE;
   if (needsOf(workload).allowsLag === true)
     return 'its convergence check needs a store without other load after the last fault';
+  if (workload.polling !== undefined) return 'it sets its own number of clients and its own pace';
   if (target.resources !== undefined)
     return `the clients of ${target.name} prepare their namespace for one workload`;
   if (target.separateModels?.includes(workload.model) === true)

@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import type { UpgradeVersionPair } from '../../contracts/machine.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { STORAGE_MODELS, type StorageModel } from '../../contracts/storage.ts';
-import type { Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { READ_ROUTING_MODES, type ReadRoutingMode } from '../../harness/interpreter/placement.ts';
 import type { AuditPlan } from '../../harness/audit.ts';
@@ -24,7 +23,6 @@ import { nemeses } from '../../../nemesis/index.ts';
 import { ONE_WAY_PARTITION } from '../../../nemesis/partition.ts';
 import { normalizeName } from '../../../checker/startup.ts';
 import { namedWorkloads } from '../../../workloads/index.ts';
-import { isStalenessMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
 import { isModulePath } from '../../lib/module-path.ts';
 import { addCustomNemeses } from './custom-nemesis.ts';
 import { loadWorkloadFile } from './custom-workload.ts';
@@ -68,6 +66,7 @@ import type { RunFlags } from '../../lib/options/values.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 import { warnOfIrreversibleFaults } from './footprint.ts';
 import { nameNodes } from '../../clusters/launch-request.ts';
+import { countReadNodes, planLagMeasurement, whyNoStalenessMetric } from './lag-measurement.ts';
 
 export type { RunFlags };
 
@@ -82,6 +81,7 @@ export interface RunConfig extends SystemUnderTest {
   /** The number of extra nodes that membership faults can add to the cluster. */
   readonly spares: number;
   readonly readFrom: ReadRoutingMode;
+  readonly hasWeakReads: boolean;
   readonly basePort: number | undefined;
   /** If true, local nodes connect directly, without the proxies that network faults need. */
   readonly hasDirectLinks?: boolean;
@@ -155,7 +155,7 @@ export async function readRunConfig(
   const loaded = await loadSystemUnderTest({ ...flags, set }, requested, serverSettings, keyPrefix);
   const system = await addCustomNemeses(loaded, listRequestedFaults(flags), moduleScope);
   const workload = flags.sessions === true ? addSessions(system) : system.workload;
-  const load = parseLoadFlags(flags, workload, system.nodes);
+  const load = parseLoadFlags(flags, workload, system.nodes, countReadNodes(system));
   const durationNs = parseDurationFlag('--duration', flags.duration);
   const seed = flags.seed ?? randomSeed();
   const spares = countSpareNodes(flags, system);
@@ -176,9 +176,8 @@ export async function readRunConfig(
     flags.allowDocumented === true &&
     (readsSettingsAfterStart(system) ||
       documentedAnomalies(system.promise, workload).weaknesses.length > 0);
-  const allowedLagsNs = thresholds
-    .filter(({ metric, unit }) => metric.type === 'staleness' && unit === 'ns')
-    .map(({ limit }) => limit);
+  const { hasWeakReads } = documentedAnomalies(system.promise, workload);
+  const lag = planLagMeasurement(flags, { ...system, workload, thresholds, hasWeakReads });
   return {
     ...system,
     uncaughtError: () => system.uncaughtError() ?? custom?.code.uncaughtError,
@@ -186,16 +185,16 @@ export async function readRunConfig(
     workload,
     model: selectModel(workload, system.promise),
     durationNs,
-    load,
+    load: { ...load, ...lag.load },
     spares,
-    readFrom: parseReadFrom(flags.readFrom, system.target),
+    readFrom: requireOneOf('--read-from', flags.readFrom, READ_ROUTING_MODES),
+    hasWeakReads,
     limits: {
       operationNs: parseOperationTimeout(flags.operationTimeout),
       ...startupTimeouts(system),
       // A target that admits stale reads gets more time to converge.
-      ...(documentedAnomalies(system.promise, workload).hasWeakReads && {
-        convergeNs: Math.max(3 * SECOND, ...allowedLagsNs),
-      }),
+      ...(hasWeakReads && { convergeNs: 3 * SECOND }),
+      ...lag.limits,
       // These workloads read every key at the end, and a longer run has more keys.
       ...((needsOf(workload).spansKeys ?? needsOf(workload).hasInvariants) && {
         finalReadsNs: 30 * SECOND + durationNs / 2 + (workload.finalReadPatienceNs ?? 0),
@@ -296,7 +295,10 @@ const MEASURING_LINES_WAIT_MS = 5000;
 /** Removes Gong's own influence from a run without faults: link proxies and frequent file writes. */
 export function tuneForMeasurement(config: RunConfig): RunConfig {
   const hasDirectLinks = config.target.needsLinkProxies !== true;
-  return { ...config, hasDirectLinks, linesWaitMs: MEASURING_LINES_WAIT_MS };
+  // Compared runs must draw the same operations, whatever their lag.
+  const { outlivesLag, ...load } = config.load;
+  const ofKeys = outlivesLag === 'steady' && { load };
+  return { ...config, ...ofKeys, hasDirectLinks, linesWaitMs: MEASURING_LINES_WAIT_MS };
 }
 
 /** Returns undefined if the target's default workload applies. */
@@ -339,12 +341,6 @@ function validateSuiteName(suite: string): void {
       : 'a suite name is a directory name of up to 40 letters, digits, dots, hyphens and underscores',
     fix: 'for example --suite nightly',
   });
-}
-
-/** Returns why read staleness cannot be measured for this workload, or undefined if it can. */
-function whyNoStalenessMetric(model: string, values: string | undefined): string | undefined {
-  if (!isStalenessMeasurable({ model })) return `the model ${model} is not a register`;
-  return values === undefined ? undefined : 'values are written more than once (--values)';
 }
 
 /** Returns the startup timeouts. Nodes start slowly on a busy host. */
@@ -470,17 +466,6 @@ function readScheduledFaultKinds(schedule: string): readonly string[] {
   } catch {
     return [];
   }
-}
-
-function parseReadFrom(text: string, { hasLeader, name }: Target): ReadRoutingMode {
-  const readFrom = requireOneOf('--read-from', text, READ_ROUTING_MODES);
-  if (readFrom === 'any' || hasLeader === true) return readFrom;
-  throw usageError({
-    code: 'GONG-E166',
-    what: `--read-from ${text} needs a leader, but ${name} does not declare one`,
-    why: 'the target does not set hasLeader: true, so Gong cannot identify the leader',
-    fix: "remove --read-from, or set hasLeader and return role and term from the target's probe",
-  });
 }
 
 /**

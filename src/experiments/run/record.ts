@@ -48,6 +48,8 @@ export interface RunHooks {
   readonly loadController?: LoadController;
   /** If true, the summary is not printed, because the caller reports several runs together. */
   readonly isQuiet?: boolean;
+  /** If true, the result has the measurements of the reads, so that the caller need not repeat them. */
+  readonly keepsReads?: boolean;
   /** Replaces the plan, the progress and the status line of the run. */
   readonly view?: RunProgressDisplay;
 }
@@ -274,8 +276,8 @@ async function executeOnCluster(
         await recordServerSettings(paths.manifest, adopted);
         if (hooks.view === undefined)
           sendNote(control, (stream) => formatForTerminal(describeServerSettings(adopted), stream));
-        const { promise, settings, isolation, limits, audit } = adopted;
-        const changed = { promise, settings, isolation, limits, audit };
+        const { promise, hasWeakReads, settings, isolation, limits, audit } = adopted;
+        const changed = { promise, hasWeakReads, settings, isolation, limits, audit };
         return {
           ...changed,
           target: addLargeValues(adopted.target),

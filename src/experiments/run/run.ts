@@ -38,6 +38,7 @@ import { recordRun, type RunContext, type RunHooks } from './record.ts';
 import { adoptServerReportedSettings } from './server-settings.ts';
 import { describePlan, formatPlantedBugWarning } from './text.ts';
 import { makeRunView } from './view.ts';
+import type { ReadMeasurements } from '../../analysis/checks/reads.ts';
 
 export const INTERRUPT_MESSAGE: string =
   'healing faults, stopping and saving results (interrupt again to exit immediately)';
@@ -59,6 +60,8 @@ export function resolveRunFlags({ options, unrecorded }: RunRequest): RunFlags {
 export interface RunExitAndDirectory extends ExperimentResult<RunJson | Pick<RunConfig, 'plan'>> {
   /** The run directory. A dry run has none. */
   readonly directory?: string;
+  /** See `RunHooks.keepsReads`. */
+  readonly reads?: ReadMeasurements;
 }
 
 export type PerformRunFunction = typeof performRun;
@@ -92,7 +95,8 @@ export async function performRun(
     : await analyzeRun(recorded, context, expected);
   // The other run of a pair may still show progress.
   if (!isSimultaneous) sendProgress(control, []);
-  return publishRun(analyzed, context, argv);
+  const published = await publishRun(analyzed, context, argv);
+  return hooks.keepsReads === true ? { ...published, reads: analyzed.reads } : published;
 }
 
 type RunInputs = Omit<ManifestInputs, 'startedAt'>;

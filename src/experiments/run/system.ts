@@ -46,6 +46,8 @@ import { needsOf, WHOLE_HISTORY_CHECKS } from '../../analysis/checks/table.ts';
 import { describeUntestedRelease } from './named-version.ts';
 import { canDamage } from '../../clusters/damage.ts';
 import { makeClockNemesis } from '../../../nemesis/clock.ts';
+import { nameNodes } from '../../clusters/launch-request.ts';
+import { allowReplicaReads, parseReplicasBehind } from './replicas.ts';
 
 type PlantedBug = Defect | ClientBug | IsolationBugDefinition;
 
@@ -62,6 +64,8 @@ export interface SystemUnderTest extends WorkloadChoice, FoundTarget {
   /** See `ClusterKind.unsupportedFaults`. */
   readonly unsupportedFaults: ReadonlyMap<string, string>;
   readonly readMode: string;
+  /** See `RunOptions.replicasBehind`. */
+  readonly replicasBehind: readonly string[];
   readonly settings: Readonly<Record<string, string>>;
   /** The settings that the user passed, without defaults. */
   readonly explicitSettings: Readonly<Record<string, string>>;
@@ -126,17 +130,25 @@ export async function loadSystemUnderTest(
   const nodes = clusterKind.nodeCount ?? parseIntegerFlag('--nodes', count, NODE_COUNT_BOUNDS);
   if (flags.start !== undefined && clusterKind.sharesAddress === true)
     requireSeparateNodes(flags.start, nodes, flags.basePort);
+  const replicasBehind = parseReplicasBehind(
+    flags.replicasBehind,
+    clusterKind.nameNodes?.(nodes) ?? nameNodes(nodes),
+  );
   const context = {
     readMode,
     settings,
     nodes,
     controlsNodes,
+    ...(replicasBehind.length > 0 && { hasHiddenReplicas: true }),
     ...(serverSettings && { serverSettings }),
   };
   const compatible = chooseWorkload(target, target.promises(context), workload);
   const { model } = describeForClients(compatible.workload);
   const checksIsolation = needsOf(compatible.workload).hasLevels === true;
-  const promise = target.promises({ ...context, model, checksIsolation });
+  const promise = allowReplicaReads(
+    target.promises({ ...context, model, checksIsolation }),
+    replicasBehind,
+  );
   const { mayHaveKeys = isUserTarget } = clusterKind;
   // Simultaneous runs and the shards of a benchmark may start in the same millisecond.
   const unique = `${Date.now().toString(36)}${randomBytes(3).toString('hex')}`;
@@ -169,6 +181,7 @@ export async function loadSystemUnderTest(
     ...declared,
     nemeses: new Map(declared.nemeses).set(clock.kind, clock),
     readMode,
+    replicasBehind,
     settings,
     explicitSettings,
     settingWarnings: [

@@ -54,12 +54,17 @@ export function describePlan(config: RunConfig, isDryRun: boolean, diskForecast?
 }
 
 function describeWorkload(config: RunConfig): string {
-  const { concurrency, ratePerSecond } = config.load;
-  const pace =
-    ratePerSecond === undefined
-      ? `closed loop, ${concurrency} clients`
-      : `open loop at ${ratePerSecond}/s, at most ${concurrency} in flight`;
-  return `  workload  ${config.workload.name}, ${pace}, ${describeReadMode(config)}, ${formatDuration(config.durationNs)}`;
+  return `  workload  ${config.workload.name}, ${describePace(config)}, ${describeReadMode(config)}, ${formatDuration(config.durationNs)}`;
+}
+
+function describePace({
+  load: { concurrency, ratePerSecond, polling, settings },
+}: RunConfig): string {
+  if (polling !== undefined)
+    return `${polling.writesPerSecond} writes/s, ${settings?.['readRate']} reads/s on each node, ${concurrency} clients`;
+  return ratePerSecond === undefined
+    ? `closed loop, ${concurrency} clients`
+    : `open loop at ${ratePerSecond}/s, at most ${concurrency} in flight`;
 }
 
 /** Completes the plan of a run that has read the settings of its servers after their start. */

@@ -1,6 +1,7 @@
-import { formatMeasuredValue } from '../../analysis/thresholds/threshold-result.ts';
+import { formatMeasuredValue } from '../../analysis/thresholds/threshold-value.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import type { RunResults } from '../../report/index.ts';
+import { describeThresholdStatus } from '../../report/thresholds.ts';
 
 /** Formats each threshold with its measured value, or the reason why none was evaluated. */
 export function describeThresholds(
@@ -17,8 +18,8 @@ export function describeThresholds(
 }
 
 export function formatThresholdResult(result: ThresholdResult): string {
-  const { text, value, shown, kept, note } = result;
+  const { text, value, shown, note } = result;
   const suffix = note === undefined ? '' : ` (${note})`;
   const measured = value === null ? shown : formatMeasuredValue({ ...result, value }) + suffix;
-  return `${text}: ${measured}, ${kept ? 'passed' : 'BROKEN'}`;
+  return `${text}: ${measured}, ${describeThresholdStatus(result)}`;
 }

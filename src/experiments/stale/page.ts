@@ -20,12 +20,20 @@ import { figureTable, type Markup } from '../../report/result-page.ts';
 import { toneOfExit } from '../../report/text/exit.ts';
 import { listThresholdLines } from '../../report/thresholds.ts';
 import { type MeasuredHistory, readStaleReport } from './stored.ts';
+import { buildVisibilityCharts } from '../../report/html/visibility-charts.ts';
+import {
+  buildVisibilityTable,
+  describeResolution,
+  describeVisibility,
+} from '../../report/text/visibility.ts';
 
 /** @throws UserError (`usage`, GONG-E294) if `stale.json` cannot be read */
 export async function renderStoredStalePage(directory: string): Promise<string> {
   const {
     subject,
     summary,
+    answers = [],
+    store,
     startedAt,
     exit,
     notes,
@@ -47,12 +55,16 @@ export async function renderStoredStalePage(directory: string): Promise<string> 
     label: kept ? text : `${text} (broken)`,
   }));
   return renderResultPage({
-    headline: `Stale reads: ${exit === EXIT.pass ? '' : `${exitCodeName(exit)} in `}${subject}`,
+    headline: `Stale reads: ${exit === EXIT.pass ? '' : `${exitCodeName(exit)} in `}${store?.program ?? subject}`,
     // A measurement that succeeded is no verdict on the store.
     ...(exit !== EXIT.pass && { tone: toneOfExit(toKnownExitCode(exit)) }),
     summary,
     facts: [
-      `Measured ${formatUtcMinute(startedAt)} UTC; exit ${exit}, ${exitCodeName(exit)}.`,
+      ...answers,
+      store?.endpoints.length
+        ? `Endpoints: ${store.endpoints.map((url, i) => `n${i + 1} ${url}`).join(', ')}`
+        : undefined,
+      `Measured ${formatUtcMinute(startedAt)} UTC${store ? ` in ${subject}` : ''}; exit ${exit}, ${exitCodeName(exit)}.`,
       ...notes,
     ],
     sections: [
@@ -63,13 +75,35 @@ export async function renderStoredStalePage(directory: string): Promise<string> 
           ? [renderCharts([byMode]), renderFigures('Comparison of the read modes', comparison)]
           : [],
       },
+      {
+        id: 'visibility',
+        title: 'Visibility',
+        content: comparison ? [] : histories.flatMap((one) => renderVisibility(one, guides)),
+      },
       ...histories.map((history, i) => ({
         id: `history-${i + 1}`,
         title: history.readMode === null ? 'Reads' : `Read mode ${history.readMode}`,
-        content: [comparison && history.headline, ...renderHistory(history, directory, guides)],
+        content: [
+          history.headline === summary ? undefined : history.headline,
+          ...(comparison ? renderVisibility(history, guides) : []),
+          ...renderHistory(history, directory, guides),
+        ],
       })),
     ],
   });
+}
+
+function renderVisibility(
+  { visibility = [], charts, readMode }: MeasuredHistory,
+  guides: readonly ChartGuide[],
+): readonly Markup[] {
+  if (charts === undefined || describeVisibility({ visibility }).length === 0) return [];
+  const mode = readMode === null ? '' : `, read mode ${readMode}`;
+  return [
+    renderCharts(buildVisibilityCharts({ visibility, charts }, guides)),
+    renderFigures(`Time to visibility by node${mode}`, buildVisibilityTable({ visibility })),
+    ...describeResolution({ visibility }),
+  ];
 }
 
 function renderHistory(

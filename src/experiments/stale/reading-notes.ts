@@ -16,7 +16,7 @@ export function requireTimeUnit(
     if (!result.ok) return false;
     const { metric, limit } = result.threshold;
     // A limit of 0 is the same in every unit.
-    return metric.type === 'staleness' && metric.name === 'staleness' && limit !== 0;
+    return metric.type === 'staleness' && metric.name !== 'versions' && limit !== 0;
   });
   if (timed === undefined) return;
   throw usageError({

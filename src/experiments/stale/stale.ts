@@ -1,23 +1,25 @@
-import { existsSync, realpathSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
-import { evaluateStaleness } from '../../analysis/thresholds/threshold-result.ts';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { evaluateStaleness } from '../../analysis/thresholds/staleness-threshold.ts';
 import { parseThreshold, STALENESS_STATISTICS } from '../../analysis/thresholds/threshold.ts';
-import { writeStaleCsv } from '../../report/stale-csv.ts';
-import { formatStalenessReport } from '../../report/text/stale-reads.ts';
-import { describeThreshold } from '../../report/thresholds.ts';
+import { exitCodeOfThreshold } from '../../report/thresholds.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
-import { findUnrefutedConsistency } from '../../analysis/staleness/unrefuted-consistency.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import { type HistoryReadFlags, parseReadFlags } from '../history/read-flags.ts';
 import { formatFieldUsage, toFieldsJson } from '../history/field-usage.ts';
 import { collectReadingNotes, requireTimeUnit } from './reading-notes.ts';
 import type { LoadedOperations } from '../../analysis/judge/load-operations.ts';
-import { formatTable } from '../../report/text/table.ts';
 import { EXIT, worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { RunFlags } from '../run/options.ts';
-import { toMeasuredHistory } from './stored.ts';
+import {
+  buildStalenessJson,
+  formatStaleness,
+  hasMeasuredReads,
+  joinResultLines,
+  saveStaleness,
+} from './publish.ts';
 import type { PerformRunFunction } from '../run/run.ts';
 import { loadOperations } from '../../analysis/judge/analyze.ts';
 import type { UserError } from '../../lib/user-error.ts';
@@ -38,7 +40,7 @@ import {
   withoutResults,
   wrapped,
 } from '../control.ts';
-import type { GivenOptions } from '../../lib/options/values.ts';
+import { type GivenOptions, listOptionsAffecting } from '../../lib/options/values.ts';
 
 interface HistoryStalenessResult {
   readonly staleness: StalenessReport;
@@ -57,14 +59,11 @@ export interface StaleFlags extends HistoryReadFlags, Omit<RunFlags, 'values' | 
   readonly readModes?: string;
 }
 
-/** The JSON output lists at most this many reads. `stale.csv` lists all of them. */
-const JSON_LISTED_READS_MAX = 100;
-
 /**
- * Implements `gong stale`: measures read staleness in a history, or compares read modes.
+ * Implements `gong stale`: probes a store, measures read staleness in a history, or compares read modes.
  *
  * @returns for a history: 0 even if reads were stale, 3 if a threshold failed, 5 if no read could
- *   be measured, and never 1, because only `gong check` reports violations
+ *   be measured or a threshold is not proven, and never 1, because only `gong check` reports violations
  */
 export async function runStaleCommand(
   file: string | undefined,
@@ -79,19 +78,30 @@ export async function runStaleCommand(
       (await reportWorkloadsStaleness(file, flags, control)) ??
       reportFileStaleness(file, flags, control)
     );
-  if (file === undefined && readModes !== undefined) {
+  if (file === undefined && readModes !== undefined && given.readMode === undefined) {
     const { compareReadModes } = await import('./read-modes.ts');
     return compareReadModes({ ...flags, readModes }, given, control, perform);
   }
+  if (file === undefined && readModes === undefined && namesStore(given)) {
+    const { runProbe } = await import('./probe.ts');
+    return runProbe(flags, given, control, perform);
+  }
+  const other = file === undefined ? '--read-mode' : `the history ${file}`;
   throw usageError({
     code: 'GONG-E291',
     what:
-      file === undefined
-        ? 'gong stale needs a history file or --read-modes'
-        : `--read-modes cannot be used with the history ${file}`,
-    why: 'gong stale either measures a recorded history or runs a store in several read modes',
-    fix: 'for example gong stale results/latest, or gong stale --read-modes all',
+      readModes === undefined
+        ? 'gong stale needs a target, a history file or --read-modes'
+        : `--read-modes cannot be used with ${other}`,
+    why: 'gong stale probes a store, measures a recorded history, or runs a store in several read modes',
+    fix: 'for example gong stale --target postgres --endpoints env:WRITER_URL,env:READER_URL, or gong stale results/latest',
   });
+}
+
+function namesStore(given: GivenOptions): boolean {
+  return [...listOptionsAffecting('store'), 'readMode' as const].some(
+    (name) => [given[name] ?? []].flat().length > 0,
+  );
 }
 
 /** Measures each workload of a run that allows it. Returns undefined without several workloads. */
@@ -144,42 +154,21 @@ async function reportFileStaleness(
     remarks: notes,
     ...toFieldsJson(fields),
   };
-  sendResult(control, json, wrapped(`${file}\n${formatStaleness(staleness, thresholds)}`));
-  // The result is printed first, so a full disk cannot suppress it.
-  const csv = flags.csv ?? (directory === undefined ? undefined : join(directory, 'stale.csv'));
-  if (csv !== undefined) {
-    await writeStaleCsv(csv, staleness, plantedBug);
-    sendNote(control, `all stale reads: ${csv}\n`);
-  }
-  if ((staleness.rows[0]?.reads ?? 0) === 0 && staleness.corrupt.length === 0) {
-    sendNote(control, formatNoMeasuredReadsError(file));
-    return { exit: EXIT.provedNothing, json };
-  }
-  const exit = thresholds.some(({ kept }) => !kept) ? EXIT.thresholdBroken : EXIT.pass;
-  if (flags.html === false) return { exit, json };
-  // The link `results/latest` will point at another run later.
-  const run = directory === undefined ? undefined : realpathSync(directory);
-  const history = toMeasuredHistory(staleness, run ?? null);
-  const subject = basename(run ?? file);
-  const { saveStaleReport } = await import('./save.ts');
-  await saveStaleReport(
+  sendResult(
     control,
-    {
-      schema: 1,
-      startedAt: new Date().toISOString(),
-      exit,
-      subject,
-      summary: history.headline,
-      notes: [
-        ...(plantedBug === undefined ? [] : [describePlantedBug(plantedBug)]),
-        ...notes,
-        ...thresholds.map((result) => `Threshold ${describeThreshold(result)}`),
-      ],
-      thresholds,
-      histories: [history],
-    },
-    run ?? { resultsDir: flags.resultsDir, seed: subject },
+    json,
+    wrapped(joinResultLines([file, ...formatStaleness(staleness)], thresholds)),
   );
+  const isMeasured = hasMeasuredReads(staleness);
+  const exit = isMeasured
+    ? worstExit([EXIT.pass, ...thresholds.map(exitCodeOfThreshold)])
+    : EXIT.provedNothing;
+  await saveStaleness(
+    { file, staleness, thresholds, notes, exit, manifest, directory },
+    flags,
+    control,
+  );
+  if (!isMeasured) sendNote(control, formatNoMeasuredReadsError(file));
   return { exit, json };
 }
 
@@ -198,38 +187,12 @@ function parseStalenessThresholds(
         ? 'other metrics are available only in gong run'
         : `expected at position ${result.problem.position}: ${result.problem.expected}`,
       fix:
-        "for example --threshold 'staleness(max) < 200ms' or 'versions(max) < 2'; the " +
+        "for example --threshold 'visibility(p99) < 1s', 'staleness(max) < 200ms' or 'versions(max) < 2'; the " +
         `statistics are ${STALENESS_STATISTICS.join(', ')}`,
     });
   });
   return (staleness) =>
     parsed.map(({ threshold, metric }) => evaluateStaleness(threshold, metric, staleness));
-}
-
-function formatStaleness(report: StalenessReport, thresholds: readonly ThresholdResult[]): string {
-  const { headline, header, rows, properties, worst } = formatStalenessReport(report);
-  const lines = [
-    headline,
-    ...(rows.length === 0 ? [] : formatTable([header, ...rows])).map((line) => `  ${line}`),
-    ...properties,
-    ...(worst.length === 0 ? [] : ['Stalest reads:', ...worst.map((line) => `  ${line}`)]),
-    ...thresholds.map((result) => `threshold  ${describeThreshold(result)}`),
-  ];
-  return `${lines.join('\n')}\n`;
-}
-
-/** Builds the JSON output. Its size is bounded, however many reads were stale or corrupt. */
-function buildStalenessJson(report: StalenessReport) {
-  const { stale, corrupt, possiblyStale: _bounds, conflictAgesNs: _ages, ...rest } = report;
-  const worst = stale.toSorted(
-    (a, b) => (b.lateNs ?? b.versionsBehind) - (a.lateNs ?? a.versionsBehind),
-  );
-  return {
-    ...rest,
-    stillPossible: findUnrefutedConsistency(report),
-    stale: { total: stale.length, worst: worst.slice(0, JSON_LISTED_READS_MAX) },
-    corrupt: { total: corrupt.length, first: corrupt.slice(0, JSON_LISTED_READS_MAX) },
-  };
 }
 
 function formatNoMeasuredReadsError(file: string): string {

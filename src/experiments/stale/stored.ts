@@ -5,6 +5,7 @@ import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import { formatStalenessReport, type StaleReadsText } from '../../report/text/stale-reads.ts';
 import { RESULT_PAGES } from '../../results/paths.ts';
 import { readStoredResult } from '../../results/stored-result.ts';
+import type { VisibilityData } from '../../report/html/visibility-charts.ts';
 
 /** The reports that belong to no single run have their directories in `results/stale-reads`. */
 export const STALE_REPORTS_DIRECTORY = 'stale-reads';
@@ -19,6 +20,10 @@ export interface StoredStaleReport {
   /** The name of the history, or of the compared read modes. */
   readonly subject: string;
   readonly summary: string;
+  /** The lines that complete the summary. Absent in older results, and with `--read-modes`. */
+  readonly answers?: readonly string[];
+  /** Absent unless one run recorded the history. `endpoints` is empty if Gong started the nodes. */
+  readonly store?: { readonly program: string; readonly endpoints: readonly string[] };
   /** The planted bug, the tested programs, the thresholds and the reasons for the exit code. */
   readonly notes: readonly string[];
   /** Absent in older results, and with `--read-modes`. */
@@ -29,7 +34,10 @@ export interface StoredStaleReport {
 }
 
 export interface MeasuredHistory
-  extends StaleReadsText, Pick<StalenessReport, 'readMode' | 'timeSinceWrite'> {
+  extends
+    StaleReadsText,
+    Pick<StalenessReport, 'readMode' | 'timeSinceWrite'>,
+    Partial<VisibilityData> {
   /** The run directory; null for a plain history file. */
   readonly directory: string | null;
 }
@@ -38,8 +46,15 @@ export function toMeasuredHistory(
   report: StalenessReport,
   directory: string | null,
 ): MeasuredHistory {
-  const { readMode, timeSinceWrite } = report;
-  return { readMode, directory, ...formatStalenessReport(report), timeSinceWrite };
+  const { readMode, timeSinceWrite, visibility, charts } = report;
+  return {
+    readMode,
+    directory,
+    ...formatStalenessReport(report),
+    timeSinceWrite,
+    visibility,
+    charts,
+  };
 }
 
 const STORED_REPORT_SCHEMA = z.looseObject({

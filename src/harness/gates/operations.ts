@@ -20,7 +20,7 @@ class OperationTypeCounts {
 }
 
 interface OperationGateOptions {
-  readonly workload: Pick<Workload, 'functions' | 'needsEveryResponse'>;
+  readonly workload: Pick<Workload, 'functions' | 'needsEveryResponse' | 'polling'>;
   /** The minimum of ok operations per operation type; by default it grows with the run. */
   readonly okMin?: number | undefined;
 }
@@ -62,7 +62,9 @@ export class OperationGates {
     const types = [...this.#counts];
     const { workload, okMin } = this.#options;
     const total = types.reduce((sum, [, { ok }]) => sum + ok, 0);
-    const least = okMin ?? Math.max(OK_OPERATIONS_MIN, Math.floor(total * OK_OPERATION_SHARE_MIN));
+    // The reads of a polling workload grow with the number of nodes, and its writes do not.
+    const share = workload.polling === undefined ? OK_OPERATION_SHARE_MIN : 0;
+    const least = okMin ?? Math.max(OK_OPERATIONS_MIN, Math.floor(total * share));
     const enough = types.map(([f, counts]) => {
       const sentence =
         `expected at least ${least} successful ${f} operations, saw ${counts.ok} of ${total} ` +

@@ -342,7 +342,7 @@ export const RUN_OPTIONS = {
     type: 'list',
     affects: 'checks',
     notIn: ['hunt'],
-    help: "exit with 3 unless the condition holds, such as 'p99(read) < 50ms', 'unavailable < 3s', 'ok(write) > 99%', 'staleness(max) < 200ms', 'versions(max) < 2', 'convergence(max) < 1s', 'messages < 30'; repeatable",
+    help: "exit with 3 unless the condition holds, such as 'p99(read) < 50ms', 'unavailable < 3s', 'ok(write) > 99%', 'staleness(max) < 200ms', 'visibility(p99) < 1s', 'versions(max) < 2', 'convergence(max) < 1s', 'messages < 30'; repeatable",
   },
   spares: {
     value: '<n>',
@@ -355,7 +355,6 @@ export const RUN_OPTIONS = {
   readMode: {
     value: '<mode>',
     affects: 'setup',
-    notIn: ['stale'],
     help: "read mode of the target, such as linearizable, lease or stale (default: the target's first mode)",
   },
   sessions: {
@@ -381,6 +380,12 @@ export const RUN_OPTIONS = {
     affects: 'setup',
     notIn: ['bench'],
     help: 'nodes that clients send reads to: any, leader or follower',
+  },
+  replicasBehind: {
+    value: '<nodes>',
+    type: 'names',
+    affects: 'setup',
+    help: 'comma-separated nodes, such as n1, whose endpoints are proxies that send reads to replicas; their reads may be stale',
   },
   set: {
     value: '<name=value>',

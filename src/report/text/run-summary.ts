@@ -25,6 +25,8 @@ import { selectSuite } from '../check-result.ts';
 import { listCheckResults } from '../check-results.ts';
 import { explainRunDiagnosis, viewVerdict } from '../verdicts/index.ts';
 import { describeLingeringDamage } from '../lingering-damage.ts';
+import type { StalenessSummary } from '../../analysis/staleness/report.ts';
+import { describeVisibility } from './visibility.ts';
 
 const LISTED_ITEMS_MAX = 3;
 const CRASH_LOG_LINES_MAX = 8;
@@ -90,10 +92,16 @@ function summarizeOperations({ statistics, outcome, faults }: RunResults): reado
     ...describeOptionalCounts(statistics).flatMap(({ label, text }) =>
       withPriority(7, labelLines(label, text)),
     ),
+    ...withPriority(6, summarizeVisibility(statistics.staleReads)),
     ...describeStoredStaleness(statistics).flatMap(({ headline }) =>
       withPriority(6, labelLines('staleness', headline)),
     ),
   ];
+}
+
+function summarizeVisibility(summary: StalenessSummary | undefined): readonly string[] {
+  const [slowest] = summary?.rows[0]?.stale ? describeVisibility(summary) : [];
+  return slowest === undefined ? [] : labelLines('visibility', slowest);
 }
 
 function summarizeFaults({ faults, statistics }: RunResults): readonly string[] {

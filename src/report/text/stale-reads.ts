@@ -3,6 +3,8 @@ import { formatDuration, formatTimeSinceStart, SECOND } from '../../lib/duration
 import { truncate } from '../markdown.ts';
 import type { ExactValueOrLowerBound } from '../../analysis/staleness/delta.ts';
 import {
+  READ_GUARANTEES,
+  type ReadGuarantee,
   SESSION_GUARANTEES,
   type Guarantee,
   type UndecidedGuaranteeReason,
@@ -220,8 +222,23 @@ function describeSessionGuarantee({ guarantees }: StalenessReport, name: Guarant
   if (undecided !== null)
     return `${label}: undecided, because ${UNDECIDED_REASON_TEXTS[undecided]}`;
   if (broken > 0) return `${label}: VIOLATED by ${broken} of ${plural(tested, 'operation')}`;
-  if (tested === 0) return `${label}: not tested by any operation`;
+  if (tested === 0) return `${label}: not exercised, because no client put it at risk`;
   return `${label}: satisfied by ${plural(tested, 'operation')}`;
+}
+
+const TESTED_READS: Readonly<Record<ReadGuarantee, string>> = {
+  readYourWrites: 'the reads that followed a write',
+  monotonicReads: 'the reads that followed a read',
+};
+
+/** Describes the two guarantees that an application notices, with shares instead of counts. */
+export function describeReadGuarantees(report: StalenessReport): readonly string[] {
+  return READ_GUARANTEES.map((name) => {
+    const { tested, broken } = report.guarantees[name];
+    if (broken === 0) return describeSessionGuarantee(report, name);
+    const share = broken === tested ? '100 %' : formatStaleShare({ stale: broken, reads: tested });
+    return `${GUARANTEE_NAMES[name]}: VIOLATED in ${share} of ${TESTED_READS[name]}`;
+  });
 }
 
 function describeUnrefutedGuarantees(report: StalenessReport): string {

@@ -20,6 +20,7 @@ const COLOURS_BY_LINE_PATTERN: readonly (readonly [RegExp, Parameters<typeof sty
   [/^(UNKNOWN|NOTHING PROVED|PROVED NOTHING)\b/, ['bold', 'yellow']],
   [/^KNOWN FAILURES\b/, 'yellow'],
   [/^threshold +.*, BROKEN$/, 'red'],
+  [/^threshold +.*, NOT PROVEN$/, 'yellow'],
 ];
 
 /** Wraps and colours text for a terminal. Other streams get the text unchanged. */

@@ -111,6 +111,7 @@ function parseNodeStatus(status: Record<string, unknown>): NodeStatus {
     id: text('id'),
     role: RAFT_ROLES.find((role) => role === status['role']),
     term: number('term'),
+    ...(status['isReadOnly'] === true && { isReadOnly: true }),
     leader: text('leader'),
     commitIndex: number('commitIndex'),
     lastApplied: number('lastApplied'),

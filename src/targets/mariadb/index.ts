@@ -14,6 +14,7 @@ import type { QueryFunction } from '../sql/wire.ts';
 import { mariadbLaunchSpec } from './launch.ts';
 import { findMemoryTable } from './memory-tables.ts';
 import {
+  isReadOnlyReplica,
   isVariableEnabled,
   prepareMariadbSession,
   setSessionDefaults,
@@ -38,6 +39,7 @@ const INNODB_SYSTEM_BASE = {
   documentedGuarantee,
   prepareSession: prepareMariadbSession,
   readSettings,
+  isStandby: isReadOnlyReplica,
   requireOneStore,
   footprint: {
     findVolatileData: findMemoryTable,

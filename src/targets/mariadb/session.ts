@@ -42,7 +42,20 @@ export async function prepareMariadbSession(
     ? createGaleraRollbackCheck(await readGaleraViewId(query), syncWait)
     : undefined;
   await setSyncWait(query, syncWait);
-  return check === undefined ? {} : { isRolledBack: check };
+  return { readsReplica: isReadOnlyServer, ...(check && { isRolledBack: check }) };
+}
+
+/** Aurora's replicas set only `innodb_read_only`. */
+const ROLE_VARIABLES_SQL = "SELECT CONCAT(@@read_only, ' ', @@innodb_read_only)";
+
+async function isReadOnlyServer(query: QueryFunction): Promise<boolean> {
+  return /[1-9]|ON|NO_LOCK/i.test((await query(ROLE_VARIABLES_SQL)).value ?? '');
+}
+
+/** Returns whether the server is a read-only replica; undefined for a writable Galera node. */
+export async function isReadOnlyReplica(query: QueryFunction): Promise<boolean | undefined> {
+  if (await isReadOnlyServer(query)) return true;
+  return (await isVariableEnabled(query, 'wsrep_on')) === true ? undefined : false;
 }
 
 /**

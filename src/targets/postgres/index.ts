@@ -69,6 +69,7 @@ export function makePostgresTarget(): Target {
       replication === 'async' ||
       !/^(?:on|remote_\w+)$/i.test(findOption(options, 'synchronous_commit')?.value ?? 'on'),
     isStandby,
+    onlyFollowersDial: true,
     dataFiles: listDataFiles('postgres/data'),
     launch: localLaunchSpec,
     launchInContainer: containerLaunchSpec,

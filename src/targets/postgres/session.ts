@@ -29,6 +29,7 @@ export async function preparePostgresSession(
   const setLevel = `SET TRANSACTION ISOLATION LEVEL ${levelToSql(level)}`;
   return {
     begin: formatBegin(level),
+    readsReplica: async () => splitsReads || !isPrimary,
     autocommit: (query, isMutation) =>
       splitsReads && !isMutation
         ? query

@@ -58,6 +58,7 @@ export class RedisStatusProber {
     const evictedKeys = Number(info.get('evicted_keys')) || undefined;
     return {
       ...status,
+      ...(info.get('slave_read_only') === '1' && { isReadOnly: true }),
       pid,
       evictedKeys,
       version: info.get('valkey_version') ?? info.get('redis_version'),

@@ -17,12 +17,15 @@ export interface SessionRules {
   /** Returns the function that sends a statement as a transaction of its own. */
   readonly autocommit: (query: QueryFunction, isMutation: boolean) => QueryFunction;
   readonly isRolledBack: ProvenRollbackPredicate;
+  /** Whether the reads of the session go to a replica, which may not have received the table yet. */
+  readonly readsReplica: (query: QueryFunction) => Promise<boolean>;
 }
 
 const DEFAULT_SESSION_RULES: SessionRules = {
   begin: 'BEGIN',
   autocommit: (query) => query,
   isRolledBack: async () => true,
+  readsReplica: async () => false,
 };
 
 export interface ClientOptions extends Omit<ConnectionOptions, 'prepare'> {
@@ -52,10 +55,13 @@ export function connectTo(options: ClientOptions, model: string): Client {
           const isMutation = invocation.f !== 'read';
           // A read that names its own snapshot cannot be part of a transaction.
           const isPlain = !isMutation && options.readClause !== undefined;
-          return attempt.runAsStatement(
-            isPlain ? query : rules.autocommit(query, isMutation),
-            isMutation,
-          );
+          return attempt
+            .runAsStatement(isPlain ? query : rules.autocommit(query, isMutation), isMutation)
+            .catch(async (error: unknown): Promise<Completion> => {
+              const lacksTable = options.wire.classifyError(error)?.kind === 'no-table';
+              if (isMutation || !lacksTable || !(await rules.readsReplica(query))) throw error;
+              return { type: 'ok', value: null };
+            });
         });
       } catch (error) {
         // SAFETY: in MySQL the next BEGIN would commit a transaction that is still open.

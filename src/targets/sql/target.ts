@@ -114,8 +114,10 @@ export interface SqlDatabaseDefinition extends SqlSettingsSpec {
   readonly isReplicated?: (query: QueryFunction, nodes: number) => Promise<boolean>;
   /** See `Target.answersAlone`. */
   answersAlone?(config: SqlSettings, options: ServerOptions): boolean;
-  /** Defined for a system whose standbys connect to one primary. */
-  readonly isStandby?: (query: QueryFunction) => Promise<boolean>;
+  /** Returns whether a server is a read-only replica; undefined if all servers are peers. */
+  readonly isStandby?: (query: QueryFunction) => Promise<boolean | undefined>;
+  /** See `Target.onlyFollowersDial`. */
+  readonly onlyFollowersDial?: boolean;
   /** Defined for a system with failover, where only the primary serves clients. */
   readonly failover?: {
     readNodeStatus(query: QueryFunction): Promise<NodeStatus>;
@@ -192,7 +194,7 @@ export function makeSqlTarget(
       },
     },
     answersAlone: system.answersAlone?.(config, parser.serverOptions(settings)) ?? false,
-    onlyFollowersDial: system.isStandby !== undefined,
+    onlyFollowersDial: system.onlyFollowersDial === true,
     fatalPatterns: system.fatalPatterns ?? [],
     dataFiles: system.dataFiles,
     survivesWith: (given, nodes) =>
@@ -221,7 +223,10 @@ export function makeSqlTarget(
         using connection = new Connection(connectionOptions(url));
         const wasInUse = table.isInUse;
         const status = await connection.runInSession(timeoutNs, (query) =>
-          probeAndCreateTable(system, query, () => (table.hasVanished ||= wasInUse)),
+          probeAndCreateTable(system, query, {
+            mayLackTable: (endpoints?.length ?? 0) > 1,
+            onCreated: () => (table.hasVanished ||= wasInUse),
+          }),
         );
         admitted.add(url);
         return status;
@@ -295,9 +300,9 @@ function promisedConsistency(
   system: SqlDatabaseDefinition,
   context: PromiseContext,
 ): ConsistencyPromise {
-  const { settings, readMode, model, nodes = 1, serverSettings } = context;
+  const { settings, readMode, model, nodes = 1, serverSettings, hasHiddenReplicas } = context;
   const deployment = {
-    nodes,
+    nodes: hasHiddenReplicas === true ? nodes + 1 : nodes,
     readMode,
     model,
     servers:
@@ -326,12 +331,20 @@ function promisedConsistency(
     : { consistency: 'weaker', ...weaker, ...common };
 }
 
-/** A node serves once it has the table, which the first probe of a writable node creates. */
+/**
+ * A node serves once it has the table, which the first probe of a writable node creates. A replica
+ * that Gong did not start serves without it, because its lag is what the run may have to measure.
+ */
 async function probeAndCreateTable(
   { wire, isStandby, failover }: SqlDatabaseDefinition,
   query: QueryFunction,
-  onCreated: () => void,
+  { mayLackTable, onCreated }: { readonly mayLackTable: boolean; readonly onCreated: () => void },
 ): Promise<NodeStatus> {
+  const isReplica = failover === undefined ? await isStandby?.(query) : undefined;
+  const status: NodeStatus = isReplica
+    ? { role: 'follower', term: 0, isReadOnly: true }
+    : { role: 'leader', term: 0 };
+  if (isReplica === true && mayLackTable) return status;
   const lacksTable = (statement: Promise<unknown>): Promise<boolean> =>
     statement.then(
       () => false,
@@ -346,8 +359,7 @@ async function probeAndCreateTable(
     onCreated();
   }
   if (failover !== undefined) return failover.readNodeStatus(query);
-  if (isStandby === undefined) return {};
-  return { role: (await isStandby(query)) ? 'follower' : 'leader', term: 0 };
+  return isReplica === undefined ? {} : status;
 }
 
 /** Rejects a path or query: a password would be saved with the run, and `sslmode` ignored. */

@@ -22,6 +22,14 @@ import {
 } from '../report.ts';
 import { servingNodeOf, buildStaleCurves, buildStaleRows } from '../rows.ts';
 import { findMissingWrites } from './missing-writes.ts';
+import type { CatchUpRecord } from '../../../results/catch-up.ts';
+import { buildGuaranteeRecord } from '../guarantees.ts';
+import { buildLagCurves } from '../lag-curves.ts';
+import {
+  listNodesBehind,
+  type ReplicationRole,
+  summarizeVisibility,
+} from '../visibility-summary.ts';
 
 export interface StalenessReportOptions {
   /** The read mode of the run; null if the history does not record it. */
@@ -33,6 +41,9 @@ export interface StalenessReportOptions {
   readonly finalReadsNs: number;
   /** The reads of an audit follow Gong's own restarts, and are not measured. */
   readonly auditStartNs?: number;
+  /** Absent unless the run waited for its nodes to catch up. */
+  readonly catchUp?: CatchUpRecord | undefined;
+  readonly roles?: ReadonlyMap<string, ReplicationRole>;
 }
 
 /**
@@ -57,7 +68,15 @@ export function findRegisterModel(model: Model): Model | undefined {
 export function reportStaleness(
   history: LoadedHistory,
   model: Model,
-  { readMode, nodes, firstStates, finalReadsNs, auditStartNs = Infinity }: StalenessReportOptions,
+  {
+    readMode,
+    nodes,
+    firstStates,
+    finalReadsNs,
+    auditStartNs = Infinity,
+    catchUp,
+    roles,
+  }: StalenessReportOptions,
 ): StalenessReport {
   const { columns, lines, nemesis } = history;
   const hasTimes = columns.linesForTimes === undefined;
@@ -103,12 +122,17 @@ export function reportStaleness(
       ...(stale.wentBack ? (['monotonicReads'] as const) : []),
     ],
   });
+  const behind = listNodesBehind(found.observations, { hasTimes, catchUp });
+  const timed = hasTimes ? found.observations : [];
   return {
     schema: STALENESS_SCHEMA,
     model: model.name,
     readMode,
     rows: buildStaleRows(found),
     timeSinceWrite: buildStaleCurves(found),
+    visibility: summarizeVisibility(timed, { behind, roles }),
+    behind,
+    charts: { nodes: buildLagCurves(timed, behind), faults: hasTimes ? windows : [] },
     unmeasured: found.unmeasured,
     stale: found.stale.map(reportStaleRead),
     corrupt: found.corrupt.map(({ read, why }) => ({ ...reportRead(read), why })),
@@ -117,7 +141,11 @@ export function reportStaleness(
     conflictAgesNs: found.conflictAgesNs,
     delta: found.delta ?? null,
     k: found.k,
-    guarantees: found.guarantees,
+    guarantees: buildGuaranteeRecord((name) => {
+      const result = found.guarantees[name];
+      const isHollow = result.broken === 0 && found.unexercised.some((one) => one === name);
+      return isHollow ? { tested: 0, broken: 0, undecided: null } : result;
+    }),
   };
 }
 

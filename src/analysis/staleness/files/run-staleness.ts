@@ -14,6 +14,8 @@ import {
   reportStaleness,
   type StalenessReportOptions,
 } from './report-staleness.ts';
+import type { ClusterEvent } from '../../../results/cluster-log.ts';
+import type { ReplicationRole } from '../visibility-summary.ts';
 
 /** Measuring loads the whole history into memory, so a larger one is measured only on request. */
 export const MEASURED_HISTORY_BYTES_MAX: number = 64 * 1024 ** 2;
@@ -53,5 +55,29 @@ export async function readRunContext(
     nodes: new ClusterTimeline(events, manifest?.documented?.leaderServesReads),
     finalReadsNs: findFinalReadsNs(events),
     auditStartNs: findAuditStartNs(events),
+    catchUp: events.find((event) => event.type === 'catch-up'),
+    roles: findReplicationRoles(events, manifest?.config['replicasBehind']),
   };
+}
+
+const REPLICATION_ROLES: Readonly<Record<string, ReplicationRole>> = {
+  leader: 'primary',
+  follower: 'replica',
+};
+
+/** Returns the roles of the nodes that have reported only one role during the load. */
+function findReplicationRoles(
+  events: readonly ClusterEvent[],
+  replicasBehind: unknown,
+): ReadonlyMap<string, ReplicationRole> {
+  const start = events.findIndex((event) => event.type === 'stage' && event.stage === 'run');
+  const statuses = events.slice(start).filter((event) => event.type === 'status');
+  const roles = new Map<string, ReplicationRole>();
+  for (const [node, own] of Map.groupBy(statuses, (one) => one.node)) {
+    const role = REPLICATION_ROLES[own[0]?.role ?? ''];
+    if (role !== undefined && own.every((one) => one.role === own[0]?.role)) roles.set(node, role);
+  }
+  const proxies = typeof replicasBehind === 'string' ? replicasBehind.split(',') : [];
+  for (const node of proxies) roles.set(node.trim(), 'proxy');
+  return roles;
 }

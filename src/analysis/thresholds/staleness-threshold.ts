@@ -1,0 +1,126 @@
+import { plural } from '../../lib/text.ts';
+import { boundStaleness } from '../staleness/bounds.ts';
+import {
+  countUnmeasuredReads,
+  describeNodeBehind,
+  formatMissingWrites,
+  type StalenessReport,
+} from '../staleness/report.ts';
+import type { VisibilityQuantiles } from '../staleness/visibility-summary.ts';
+import type { ThresholdResult } from '../statistics/snapshot.ts';
+import {
+  buildThresholdResult,
+  formatMeasuredValue,
+  type MetricValueOrReason,
+  withNote,
+} from './threshold-value.ts';
+import type { Metric, Threshold } from './threshold.ts';
+
+type StalenessMetric = Extract<Metric, { readonly type: 'staleness' }>;
+
+const QUANTILE_SHARES = { p50: 0.5, p99: 0.99, max: 1 } as const;
+
+/**
+ * Evaluates a threshold on staleness or visibility. A corrupt read or a lost write breaks it, because
+ * that is worse than any delay. An upper limit passes only if no node is still behind at the end.
+ *
+ * @param staleness - undefined if staleness could not be measured
+ */
+export function evaluateStaleness(
+  threshold: Threshold,
+  metric: StalenessMetric,
+  staleness: StalenessReport | undefined,
+): ThresholdResult {
+  const problem = findUnboundedAnomaly(staleness);
+  const resultOf = (value: MetricValueOrReason): ThresholdResult =>
+    buildThresholdResult(threshold, `${metric.name}(${metric.statistic})`, value);
+  if (staleness === undefined || problem !== undefined)
+    return resultOf({ why: problem ?? NO_READS });
+  const result =
+    metric.name === 'visibility'
+      ? evaluateVisibility(metric, staleness, resultOf)
+      : evaluateAges(metric, staleness, resultOf);
+  const { behind } = staleness;
+  if (behind.length === 0 || threshold.comparator.startsWith('>')) return result;
+  const { isUnproven, ...noted } = withNote(result, behind.map(describeNodeBehind).join('; '));
+  const hasExceeded = behind.some(
+    ({ waitedNs }) => waitedNs !== null && (threshold.unit !== 'ns' || waitedNs >= threshold.limit),
+  );
+  const isBroken = hasExceeded || (!result.kept && isUnproven !== true);
+  return { ...noted, kept: false, ...(!isBroken && { isUnproven: true }) };
+}
+
+const NO_READS = 'no read could be measured';
+
+function findUnboundedAnomaly(staleness: StalenessReport | undefined): string | undefined {
+  const { corrupt = [], missingWrites = [], rows = [], k } = staleness ?? {};
+  if (corrupt.length > 0) return `${plural(corrupt.length, 'read')} returned a corrupt value`;
+  if (missingWrites.length > 0) return `the final reads show ${formatMissingWrites(missingWrites)}`;
+  if (k?.value === null) return 'no staleness explains the history: writes were lost or reordered';
+  return (rows[0]?.reads ?? 0) === 0 ? NO_READS : undefined;
+}
+
+type ResultBuilder = (value: MetricValueOrReason) => ThresholdResult;
+
+/** The limit must hold for the measured reads, and for both bounds on all reads. */
+function evaluateAges(
+  { name, statistic }: StalenessMetric,
+  staleness: StalenessReport,
+  resultOf: ResultBuilder,
+): ThresholdResult {
+  const [isTime, isMax] = [name === 'staleness', statistic === 'max'];
+  const [all] = staleness.rows;
+  const versions = { p50: all?.versionsP50, p99: all?.versionsP99, max: all?.versionsMax };
+  const ageNs = staleness.delta === null ? null : all?.[`${statistic}Ns`];
+  const measured = isTime ? ageNs : versions[statistic];
+  if (typeof measured !== 'number') return resultOf(lacksTimes(statistic));
+  const { least, most } = boundStaleness(
+    staleness,
+    isTime ? 'ns' : 'versions',
+    QUANTILE_SHARES[statistic],
+  );
+  const [ofMeasured, ofLeast, ofMost] = [resultOf(measured), resultOf(least), resultOf(most)];
+  const isRaised = least > Math.ceil(measured) && (isMax || (ofMeasured.kept && !ofLeast.kept));
+  const source = isMax ? `from ${isTime ? 'Δ' : 'k'}-atomicity` : 'in every order of the writes';
+  const result = isRaised ? withNote(ofLeast, source) : ofMeasured;
+  if (!result.kept || (ofLeast.kept && ofMost.kept)) return result;
+  const reads = plural(countUnmeasuredReads(staleness), 'read');
+  return resultOf({ why: `${reads} could not be measured and may break the limit` });
+}
+
+/** The slowest node decides. A limit between the two bounds is neither met nor broken. */
+function evaluateVisibility(
+  { statistic }: StalenessMetric,
+  staleness: StalenessReport,
+  resultOf: ResultBuilder,
+): ThresholdResult {
+  const { visibility: nodes } = staleness;
+  if (nodes.length === 0) return resultOf(lacksTimes(statistic));
+  const valueOf = (one: VisibilityQuantiles): number | null => one[`${statistic}Ns`];
+  const leastNs = Math.max(...nodes.map(({ atLeast }) => valueOf(atLeast) ?? 0));
+  const slowest = nodes.reduce((a, b) =>
+    (valueOf(b) ?? Infinity) > (valueOf(a) ?? Infinity) ? b : a,
+  );
+  const [mostNs, place] = [valueOf(slowest), slowest.node === null ? '' : ` on ${slowest.node}`];
+  const [ofLeast, ofMost] = [resultOf(leastNs), resultOf(mostNs ?? Infinity)];
+  const unmeasured = countUnmeasuredReads(staleness);
+  const isDecided = ofLeast.kept === ofMost.kept && !(ofMost.kept && unmeasured > 0);
+  if (mostNs === null) {
+    const why =
+      slowest.writes === 0
+        ? `no write was observed${place}`
+        : `${plural(slowest.neverVisible, 'write')} never became visible${place}`;
+    return { ...resultOf({ why }), ...(ofLeast.kept && { isUnproven: true }) };
+  }
+  const result = { ...ofMost, shown: `${ofMost.shown}${place}` };
+  if (isDecided) return result;
+  const doubt =
+    ofLeast.kept === ofMost.kept
+      ? `${plural(unmeasured, 'read')} could not be measured`
+      : `the reads show only that it is at least ${formatMeasuredValue({ ...result, value: leastNs })}`;
+  return { ...withNote(result, doubt), kept: false, isUnproven: true };
+}
+
+function lacksTimes(statistic: string): MetricValueOrReason {
+  return { why: `the history has no timestamps; set a limit on versions(${statistic}) instead` };
+}

@@ -1,0 +1,100 @@
+import { visibility } from '../../../workloads/visibility.ts';
+import {
+  type GivenOptions,
+  listOptionsIn,
+  omitOptions,
+  pickOptions,
+} from '../../lib/options/values.ts';
+import { readRunRecord } from '../../report/index.ts';
+import { STALENESS_SCHEMA, type StalenessReport } from '../../analysis/staleness/report.ts';
+import { describeReadGuarantees, listCaveats } from '../../report/text/stale-reads.ts';
+import { formatTable } from '../../report/text/table.ts';
+import {
+  buildVisibilityTable,
+  describeResolution,
+  describeVisibility,
+} from '../../report/text/visibility.ts';
+import { exitCodeOfThreshold } from '../../report/thresholds.ts';
+import {
+  type ExperimentControl,
+  type ExperimentResult,
+  sendResult,
+  withoutResults,
+  wrapped,
+} from '../control.ts';
+import { decideOutcome } from '../outcome/outcome.ts';
+import { outcomeLines, outcomeText } from '../outcome/render.ts';
+import { summarizeRun } from '../outcome/summarize-run.ts';
+import { type PerformRunFunction, performRun } from '../run/run.ts';
+import {
+  buildStalenessJson,
+  formatStaleness,
+  hasMeasuredReads,
+  joinResultLines,
+  type OutputFlags,
+  saveStaleness,
+} from './publish.ts';
+
+/**
+ * Runs the workload `visibility`, and reports how long after a write each node may be read.
+ *
+ * @returns the exit code of the run, in which the anomalies that the target documents are excused
+ */
+export async function runProbe(
+  flags: OutputFlags,
+  given: GivenOptions,
+  control: ExperimentControl,
+  perform: PerformRunFunction = performRun,
+): Promise<ExperimentResult> {
+  const options = {
+    workload: visibility.name,
+    ...omitOptions(pickOptions(given, listOptionsIn('stale')), ['json']),
+    allowDocumented: true,
+  };
+  const run = await perform(
+    { options, hooks: { isQuiet: true, keepsReads: true } },
+    withoutResults(control),
+  );
+  const { exit, directory, reads } = run;
+  if (directory === undefined) {
+    sendResult(control, run.json ?? {});
+    return run;
+  }
+  const record = await readRunRecord(directory);
+  const summary = await summarizeRun(record, { honorsPromise: true, exit });
+  const outcome = decideOutcome([{ subject: 'the probe', directory, ...summary }]);
+  // The run has reported a history that cannot be read.
+  const staleness = await reads?.staleness().catch(() => undefined);
+  if (staleness === undefined || !hasMeasuredReads(staleness)) {
+    const json = { schema: STALENESS_SCHEMA, directory, visibility: [], ...outcome };
+    sendResult(control, json, wrapped(outcomeText(outcome)));
+    return { exit, json };
+  }
+  const thresholds = record.statistics?.thresholds ?? [];
+  // The lines of the thresholds explain their exit codes.
+  const isExplained = thresholds.some((one) => exitCodeOfThreshold(one) === exit);
+  const notes = [...(record.outcome?.notes ?? []), ...(isExplained ? [] : outcomeLines(outcome))];
+  const json = {
+    file: directory,
+    directory,
+    ...buildStalenessJson(staleness),
+    thresholds,
+    remarks: record.outcome?.notes ?? [],
+    ...outcome,
+  };
+  const lines = flags.verbose === true ? formatStaleness(staleness) : formatAnswer(staleness);
+  sendResult(control, json, wrapped(joinResultLines([...lines, ...notes], thresholds)));
+  const measured = { staleness, thresholds, notes, exit, directory, manifest: record.manifest };
+  await saveStaleness({ ...measured, file: directory }, flags, control);
+  return { exit, json };
+}
+
+function formatAnswer(staleness: StalenessReport): readonly string[] {
+  return [
+    ...describeVisibility(staleness),
+    ...describeReadGuarantees(staleness),
+    ...describeResolution(staleness),
+    ...listCaveats(staleness),
+    ...formatTable(buildVisibilityTable(staleness)).map((line) => `  ${line}`),
+  ];
+}

@@ -1,0 +1,132 @@
+import type { Json } from '../../checker/index.ts';
+import type { NodeId } from '../contracts/names.ts';
+import type { Workload } from '../contracts/workload.ts';
+import { SECOND } from '../lib/duration.ts';
+import { getOrCreate } from '../lib/get-or-create.ts';
+import type { FinishedOperation } from './recorder.ts';
+
+/** A key lives this many times as long as the lag. Its reads then have the age of the lag, except at first. */
+const KEY_AGE_PER_LAG = 5;
+
+/** A write that was acknowledged, or whose value a read has returned. */
+interface ConfirmedWrite {
+  /** -Infinity if only a read has confirmed the write. */
+  readonly invokedNs: number;
+  readonly confirmedNs: number;
+}
+
+interface TrackedKey {
+  /** In the order of their confirmation. */
+  readonly writes: ConfirmedWrite[];
+  readonly positions: Map<Json, number>;
+  /** For each node whose last read was stale, the oldest write that this read missed. */
+  readonly missed: Map<NodeId, ConfirmedWrite>;
+  /** Whether the key may have become absent again. */
+  mayBeDeleted: boolean;
+}
+
+/** The oldest write of a key that the last read of a node missed. */
+export interface MissedWrite extends ConfirmedWrite {
+  readonly key: string;
+}
+
+/**
+ * Follows during a run how far the reads of registers with unique values are behind. It steers the
+ * run, whereas the figures in the results come from the history.
+ */
+export class LagTracker {
+  readonly #workload: Pick<Workload, 'effects'>;
+  readonly #keys = new Map<string, TrackedKey>();
+  #newestWrite: MissedWrite | undefined;
+  #newestReadNs = -Infinity;
+  #lag = { ns: 0, atNs: 0 };
+
+  constructor(workload: Pick<Workload, 'effects'>) {
+    this.#workload = workload;
+  }
+
+  /** @param setsKeyAge - whether the staleness of this operation may lengthen the life of the keys */
+  record(operation: FinishedOperation, setsKeyAge: boolean): void {
+    const { invocation, completion, invokedNs, completedNs } = operation;
+    const { key, f } = invocation;
+    if (key === undefined) return;
+    const tracked = getOrCreate(this.#keys, key, createTrackedKey);
+    tracked.mayBeDeleted ||= f === 'delete';
+    if (completion.type !== 'ok') return;
+    for (const { type, value } of this.#workload.effects?.(invocation, completion) ?? []) {
+      if (type === 'wrote') {
+        confirmWrite(tracked, value, { invokedNs, confirmedNs: completedNs });
+        this.#newestWrite = { key, invokedNs, confirmedNs: completedNs };
+        continue;
+      }
+      const missed = this.#findMissedWrite(tracked, value, operation);
+      if (missed === undefined) tracked.missed.delete(operation.node);
+      else tracked.missed.set(operation.node, missed);
+      if (missed !== undefined && setsKeyAge)
+        this.#recordLag(invokedNs - missed.confirmedNs, invokedNs);
+    }
+  }
+
+  #findMissedWrite(
+    tracked: TrackedKey,
+    value: Json,
+    { invokedNs, completedNs }: FinishedOperation,
+  ): ConfirmedWrite | undefined {
+    const { writes, positions, mayBeDeleted } = tracked;
+    const isAbsent = value === null || value === '';
+    if (isAbsent && mayBeDeleted) return undefined;
+    if (!isAbsent && !positions.has(value))
+      confirmWrite(tracked, value, { invokedNs: -Infinity, confirmedNs: completedNs });
+    const position = positions.get(value) ?? -1;
+    const returned = writes[position];
+    this.#newestReadNs = Math.max(this.#newestReadNs, returned?.invokedNs ?? -Infinity);
+    for (let i = position + 1; i < writes.length; i++) {
+      const write = writes[i] as ConfirmedWrite;
+      if (write.confirmedNs >= invokedNs) break;
+      if (write.invokedNs > (returned?.confirmedNs ?? -Infinity)) return write;
+    }
+    return undefined;
+  }
+
+  #recordLag(ns: number, atNs: number): void {
+    if (KEY_AGE_PER_LAG * ns >= this.findKeyAgeNsMin(atNs)) this.#lag = { ns, atNs };
+  }
+
+  /** Returns how long a key must stay in use to outlive the recent lag. */
+  findKeyAgeNsMin(nowNs: number): number {
+    const ageNs = KEY_AGE_PER_LAG * this.#lag.ns;
+    return nowNs - this.#lag.atNs > ageNs + SECOND ? 0 : ageNs;
+  }
+
+  /** Lists the keys whose last read on the node was stale, the oldest missed write first. */
+  listMissedWrites(node: NodeId): readonly MissedWrite[] {
+    return [...this.#keys]
+      .flatMap(([key, { missed }]) => {
+        const write = missed.get(node);
+        return write === undefined ? [] : { key, ...write };
+      })
+      .toSorted((a, b) => a.confirmedNs - b.confirmedNs);
+  }
+
+  /** The last acknowledged write, unless its key was deleted here. */
+  get newestWrite(): MissedWrite | undefined {
+    return this.#keys.has(this.#newestWrite?.key ?? '') ? this.#newestWrite : undefined;
+  }
+
+  /** The invocation time of the newest write that any read has returned. */
+  get newestReadNs(): number {
+    return this.#newestReadNs;
+  }
+
+  deleteKey(key: string): void {
+    this.#keys.delete(key);
+  }
+}
+
+function createTrackedKey(): TrackedKey {
+  return { writes: [], positions: new Map(), missed: new Map(), mayBeDeleted: false };
+}
+
+function confirmWrite({ writes, positions }: TrackedKey, value: Json, write: ConfirmedWrite): void {
+  positions.set(value, writes.push(write) - 1);
+}

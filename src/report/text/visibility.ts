@@ -1,0 +1,83 @@
+import { describeNodeBehind, type StalenessSummary } from '../../analysis/staleness/report.ts';
+import type { NodeVisibility } from '../../analysis/staleness/visibility-summary.ts';
+import { formatDuration } from '../../lib/duration.ts';
+import { plural } from '../../lib/text.ts';
+
+/** With fewer measured writes, the quantiles of a node would suggest a precision that they lack. */
+const WRITES_MIN = 10;
+
+export function formatNodeWithRole({ node, role }: Pick<NodeVisibility, 'node' | 'role'>): string {
+  return role === null ? (node ?? 'the store') : `${node} (${role})`;
+}
+
+/** Answers how long after a write each node may be read, with the slowest node first. */
+export function describeVisibility({
+  visibility = [],
+  behind = [],
+}: Pick<StalenessSummary, 'visibility' | 'behind'>): readonly string[] {
+  const stopped = behind.map((one) => {
+    const own = visibility.find(({ node }) => node === one.node);
+    const text = describeNodeBehind({ ...one, node: own ? formatNodeWithRole(own) : one.node });
+    if (own === undefined) return text;
+    const isRival =
+      own.role === 'primary' &&
+      visibility.some((other) => other !== own && other.role === 'primary');
+    const missed = `${own.neverVisible} of ${plural(own.writes, 'write')} never became visible there`;
+    return `${text}; ${missed}${isRival ? '; the store has two primaries' : ''}`;
+  });
+  const measured = visibility
+    .filter(({ node, writes }) => writes >= WRITES_MIN && !behind.some((one) => one.node === node))
+    .toSorted((a, b) => (b.p99Ns ?? 0) - (a.p99Ns ?? 0));
+  const lagging = measured.filter(({ missed }) => missed > 0);
+  const current = measured.filter(({ missed }) => missed === 0);
+  const places = current.flatMap((one) => (one.node === null ? [] : formatNodeWithRole(one)));
+  return [
+    ...stopped,
+    ...lagging.map(describeTimes),
+    ...(current.length === 0
+      ? []
+      : [`no read${places.length === 0 ? '' : ` on ${places.join(', ')}`} missed a write`]),
+  ];
+}
+
+function describeTimes(one: NodeVisibility): string {
+  const [p50, p99, max] = [one.p50Ns, one.p99Ns, one.maxNs].map((ns) => formatDuration(ns ?? 0));
+  const place = one.node === null ? '' : ` on ${formatNodeWithRole(one)}`;
+  return `99 % of the writes were visible${place} after ${p99}; median ${p50}, maximum ${max}`;
+}
+
+/** Returns no line if `describeVisibility` has none with a time. */
+export function describeResolution({
+  visibility = [],
+}: Pick<StalenessSummary, 'visibility'>): readonly string[] {
+  const measured = visibility.filter(
+    ({ writes, resolutionNs }) => writes >= WRITES_MIN && resolutionNs !== null,
+  );
+  if (measured.length === 0) return [];
+  const resolution = formatDuration(Math.max(...measured.map((one) => one.resolutionNs ?? 0)));
+  const unobserved = Math.max(...measured.map((one) => one.unobserved));
+  const omitted =
+    unobserved === 0 ? '' : `; no read followed ${plural(unobserved, 'write')} soon enough`;
+  return [`resolution ${resolution}: a write may have become visible that much earlier${omitted}`];
+}
+
+export function buildVisibilityTable({
+  visibility = [],
+}: Pick<StalenessSummary, 'visibility'>): readonly (readonly string[])[] {
+  const rows = visibility.map((one) => [
+    formatNodeWithRole(one),
+    String(one.writes),
+    ...[one.p50Ns, one.p99Ns, one.maxNs].map((ns) => formatVisibility(ns, one)),
+    one.resolutionNs === null ? '-' : formatDuration(one.resolutionNs),
+    String(one.neverVisible),
+  ]);
+  return [['node', 'writes', 'visible p50', 'p99', 'max', 'resolution', 'never visible'], ...rows];
+}
+
+export function formatVisibility(
+  ns: number | null,
+  { neverVisible }: Pick<NodeVisibility, 'neverVisible'>,
+): string {
+  if (ns !== null) return formatDuration(ns);
+  return neverVisible > 0 ? 'never' : '-';
+}
