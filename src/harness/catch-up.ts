@@ -46,8 +46,14 @@ export async function awaitCatchUp(options: CatchUpOptions): Promise<CatchUpReco
   });
   await awaitAllSettled(readers.map((one) => one.pollUntilCurrent(lastWriteNs)));
   const { newestReadNs } = lag;
-  await awaitAllSettled(readers.map((one) => one.readStaleKeys()));
+  const listKeys = (node: NodeId): readonly string[] =>
+    lag.listMissedWrites(node).map(({ key }) => key);
+  await awaitAllSettled(readers.map((one) => one.readKeys(listKeys(one.node))));
+  // These reads show that the other nodes still have the writes.
+  const staleKeys = [...new Set(nodes.flatMap(listKeys))];
+  const current = readers.filter(({ node }) => listKeys(node).length === 0);
   const missed = nodes.map((node) => lag.listMissedWrites(node));
+  await awaitAllSettled(current.map((one) => one.readKeys(staleKeys)));
   const missedByAll = missed
     .flat()
     .filter(({ key }) => missed.every((ofNode) => ofNode.some((one) => one.key === key)));
@@ -65,13 +71,13 @@ export async function awaitCatchUp(options: CatchUpOptions): Promise<CatchUpReco
 }
 
 class NodeReader {
-  readonly #node: NodeId;
+  readonly node: NodeId;
   readonly #client: LogicalClient;
   readonly #options: CatchUpOptions;
   #errors = 0;
 
   constructor(node: NodeId, client: LogicalClient, options: CatchUpOptions) {
-    this.#node = node;
+    this.node = node;
     this.#client = client;
     this.#options = options;
   }
@@ -83,7 +89,7 @@ class NodeReader {
     let [deadlineNs, confirmations] = [lastWriteNs + waitNs, 0];
     let before: MissedWrite | undefined;
     while (!signal.aborted) {
-      const [oldest] = lag.listMissedWrites(this.#node);
+      const [oldest] = lag.listMissedWrites(this.node);
       if (oldest === undefined) {
         const key = lag.newestWrite?.key;
         const isDone = confirmations >= CONFIRMATIONS || this.#errors >= CONSECUTIVE_ERRORS_MAX;
@@ -103,10 +109,9 @@ class NodeReader {
     }
   }
 
-  async readStaleKeys(): Promise<void> {
-    const { lag, signal } = this.#options;
-    for (const { key } of lag.listMissedWrites(this.#node)) {
-      if (signal.aborted || this.#errors >= CONSECUTIVE_ERRORS_MAX) return;
+  async readKeys(keys: readonly string[]): Promise<void> {
+    for (const key of keys) {
+      if (this.#options.signal.aborted || this.#errors >= CONSECUTIVE_ERRORS_MAX) return;
       await this.#read(key);
     }
   }

@@ -5,13 +5,16 @@ import type { FinishedOperation } from './recorder.ts';
 
 /** The number of keys to track. Workloads use few keys at a time and then replace them. */
 const TRACKED_KEYS_MAX = 1_000;
-/** The number of written values to track per key. A queue returns older values than the last. */
-const VALUES_PER_KEY_MAX = 16;
+/**
+ * The number of written values to track per key. A queue returns older values than the last, and a
+ * node that lags starts with the first ones.
+ */
+const VALUES_PER_KEY = { first: 16, last: 16 };
 
 interface RecentKeyWrites {
   /** When the last operation on this key completed. */
   completedNs: number;
-  /** The last values written to this key and the processes that wrote them, newest last. */
+  /** The first and last values written to this key and the processes that wrote them, newest last. */
   readonly written: { readonly value: Json; readonly process: number }[];
 }
 
@@ -71,9 +74,9 @@ export class KeyContentionCounter {
       activity.written.some((one) => one.value === value && one.process !== process);
     this.hasReadOfOther ||= effects.some(readsOtherProcess);
     for (const { type, value } of effects) {
-      if (type === 'wrote' && activity.written.push({ value, process }) > VALUES_PER_KEY_MAX) {
-        activity.written.shift();
-      }
+      const { first, last } = VALUES_PER_KEY;
+      if (type === 'wrote' && activity.written.push({ value, process }) > first + last)
+        activity.written.splice(first, 1);
     }
   }
 }

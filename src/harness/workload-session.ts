@@ -325,6 +325,10 @@ export class WorkloadSession {
     return (
       ofClients && {
         ...ofClients,
+        // A store that is behind fails for that reason, which explains why no read returned a write.
+        ofClients: ofClients.ofClients.filter(
+          ({ gate }) => gate !== 'reads-of-others' || this.#catchUp?.isStoreBehind !== true,
+        ),
         finalAnswers: this.#finalAnswers,
         unreadKeys: unreadKeys.count === 0 ? undefined : unreadKeys.describe(),
         unverifiedEpochs: this.#epochs?.listUnverifiedEpochs(),

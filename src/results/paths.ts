@@ -19,6 +19,8 @@ export interface RunPaths {
   readonly benchPage: string;
   readonly benchCsv: string;
   readonly benchSeriesCsv: string;
+  /** The history of the probe that runs beside a benchmark of a store with replicas. */
+  readonly visibilityHistory: string;
   /** One `.hgrm` file for each measurement. */
   readonly histogramsDir: string;
   /** With `gong bench --repeat`: the run directories of the earlier repetitions. */
@@ -50,6 +52,7 @@ export function runPaths(root: string): RunPaths {
     benchPage: join(root, 'bench.html'),
     benchCsv: join(root, 'bench.csv'),
     benchSeriesCsv: join(root, 'bench-series.csv'),
+    visibilityHistory: join(root, 'visibility.jsonl'),
     histogramsDir: join(root, 'histograms'),
     repetitionsDir: join(root, 'repetitions'),
     junit: join(root, 'junit.xml'),

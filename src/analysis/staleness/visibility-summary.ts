@@ -101,6 +101,15 @@ export function summarizeVisibility(
   });
 }
 
+/** A node without a figure counts as the slowest. */
+export function findSlowestNode(
+  nodes: readonly NodeVisibility[],
+  statistic: 'p50' | 'p99' | 'max',
+): NodeVisibility | undefined {
+  const timeOf = (one: NodeVisibility): number => one[`${statistic}Ns`] ?? Number.MAX_VALUE;
+  return nodes.toSorted((a, b) => timeOf(b) - timeOf(a))[0];
+}
+
 /** The upper bound of a write that never became visible is Infinity. */
 export function listMeasuredWrites(
   writes: readonly WriteVisibility[],

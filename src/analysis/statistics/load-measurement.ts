@@ -1,6 +1,7 @@
 import { LatencyHistogram, type LatencySummary, type SpectrumPoint } from './latency.ts';
 import type { LoadTimeSeries } from './load-series.ts';
 import { errorRateOf, type OperationCounts, sumCounts } from './operation-counts.ts';
+import type { NodeVisibility } from '../staleness/visibility-summary.ts';
 
 export interface ResourceUse {
   /** CPU seconds per second, so 1 is one full core. */
@@ -72,6 +73,8 @@ export interface LoadMeasurement extends OperationCounts {
   readonly limit: Bottleneck;
   /** Whether the leader changed during the measurement, which implies a period without one. */
   readonly leaderChanged: boolean;
+  /** For a store with replicas: the visibility of a probe's writes during the measurement. */
+  readonly visibility?: readonly NodeVisibility[];
 }
 
 /** Why a rate did not satisfy a bound. `backlog`: operations completed more slowly than they were due. */

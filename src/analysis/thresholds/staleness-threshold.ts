@@ -6,7 +6,7 @@ import {
   formatMissingWrites,
   type StalenessReport,
 } from '../staleness/report.ts';
-import type { VisibilityQuantiles } from '../staleness/visibility-summary.ts';
+import { findSlowestNode, type VisibilityQuantiles } from '../staleness/visibility-summary.ts';
 import type { ThresholdResult } from '../statistics/snapshot.ts';
 import {
   buildThresholdResult,
@@ -95,12 +95,10 @@ function evaluateVisibility(
   resultOf: ResultBuilder,
 ): ThresholdResult {
   const { visibility: nodes } = staleness;
-  if (nodes.length === 0) return resultOf(lacksTimes(statistic));
+  const slowest = findSlowestNode(nodes, statistic);
+  if (slowest === undefined) return resultOf(lacksTimes(statistic));
   const valueOf = (one: VisibilityQuantiles): number | null => one[`${statistic}Ns`];
   const leastNs = Math.max(...nodes.map(({ atLeast }) => valueOf(atLeast) ?? 0));
-  const slowest = nodes.reduce((a, b) =>
-    (valueOf(b) ?? Infinity) > (valueOf(a) ?? Infinity) ? b : a,
-  );
   const [mostNs, place] = [valueOf(slowest), slowest.node === null ? '' : ` on ${slowest.node}`];
   const [ofLeast, ofMost] = [resultOf(leastNs), resultOf(mostNs ?? Infinity)];
   const unmeasured = countUnmeasuredReads(staleness);

@@ -23,6 +23,7 @@ import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { OPERATION_COUNT_COLUMNS } from '../compare/runs-csv.ts';
 import type { OverallOutcome } from '../outcome/outcome.ts';
 import type { StalenessSummary } from '../../analysis/staleness/report.ts';
+import { findSlowestNode } from '../../analysis/staleness/visibility-summary.ts';
 
 export const BENCH_SCHEMA_VERSION = 1;
 
@@ -139,6 +140,7 @@ export function unreadableBenchError({ root }: RunPaths, why: string): UserError
 }
 
 const LATENCY_COLUMNS = ['mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
+const VISIBILITY_COLUMNS = ['p50', 'p99', 'max'] as const;
 
 /**
  * One row for each measurement; latencies in milliseconds, memory in bytes. New columns go last, because
@@ -167,6 +169,7 @@ export function formatBenchCsv(json: BenchJson): string {
     'repetition',
     'commit',
     'protocol',
+    ...VISIBILITY_COLUMNS.map((name) => `visibility_${name}_ms`),
   ];
   const rows = figures.map((one) => {
     const used = [...nodes.map((node) => one.nodes[node]), one.generator];
@@ -193,6 +196,10 @@ export function formatBenchCsv(json: BenchJson): string {
       String(one.repetition ?? 1),
       escapeSpreadsheetFormula(commit ?? ''),
       escapeSpreadsheetFormula(program?.protocol ?? ''),
+      ...VISIBILITY_COLUMNS.map((name) => {
+        const ns = findSlowestNode(one.visibility ?? [], name)?.[`${name}Ns`];
+        return formatDecimal(ns && ns / 1e6);
+      }),
     ];
   });
   return stringify([header, ...rows]);

@@ -3,6 +3,7 @@ import { startBareServer } from './load/ceiling.ts';
 import {
   type BenchResultsAccumulator,
   countWarmUpConnections,
+  type MatrixOptions,
   measureMatrix,
 } from './load/matrix.ts';
 import { type GeneratorSetup, LoadGenerator } from './load/generator.ts';
@@ -38,6 +39,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { createQuotaGuard, fullStoreError } from '../run/full-store.ts';
 import type { QuotaGuard } from '../run/quota-guard.ts';
 import { formatProgressLine } from './text.ts';
+import { hasLaggingReplicas, probeVisibilityDuring } from './visibility-probe.ts';
 
 /** The time to open connections and fill buffers before each measurement. */
 export const MEASUREMENT_LEAD_IN_MS = 300;
@@ -137,7 +139,9 @@ async function loadAndMeasure(
   measured.readyMs = Date.now();
   if (startAtMs !== undefined) await waitForStart(startAtMs, { config, log }, signal);
   if (warmUpMs > 0) log('warming up\n');
-  await measureMatrix({
+  const interval = { fromNs: 0, toNs: 0 };
+  const intervals: (typeof interval)[] = [];
+  const matrix: MatrixOptions = {
     ...config,
     ...prepared,
     pool,
@@ -148,11 +152,22 @@ async function loadAndMeasure(
     ceilingUrl,
     leadInMs: MEASUREMENT_LEAD_IN_MS,
     knees,
+    onInterval: (bound) => void (interval[bound] = clock.now()),
     onFigures(one) {
       figures.push(one);
+      intervals.push({ ...interval });
       log(formatProgressLine(one));
     },
-  });
+  };
+  if (hasLaggingReplicas(run)) {
+    const probe = { run, store, clock, file: paths.visibilityHistory, signal };
+    const findVisibility = await probeVisibilityDuring(probe, () => measureMatrix(matrix));
+    for (const [i, { fromNs, toNs }] of intervals.entries())
+      figures[i] = {
+        ...defined(figures[i], 'an interval has no figures'),
+        visibility: findVisibility(fromNs, toNs),
+      };
+  } else await measureMatrix(matrix);
   if (!signal.aborted) {
     const { wrongReads, error } = await readBackKeys(prepared, run, unwrittenKeys);
     measured.wrongReads = sumWrongReads([measured.wrongReads, wrongReads]);

@@ -35,7 +35,13 @@ import {
   buildTimeSeriesCharts,
 } from './charts.ts';
 import { type BenchJson, readBenchJson, unreadableBenchError } from './document.ts';
-import { buildMeasurementTables, buildSummaryTable, listBenchNotes, toNotesBlock } from './text.ts';
+import {
+  buildBenchVisibilityTable,
+  buildMeasurementTables,
+  buildSummaryTable,
+  listBenchNotes,
+  toNotesBlock,
+} from './text.ts';
 import { describeDocumentedResults } from './documented.ts';
 
 /** More notes than this are folded. */
@@ -209,6 +215,7 @@ function renderSummary(json: BenchJson): readonly Block[] {
   const list = toNotesBlock(notes);
   return [
     buildSummaryTable(summaries),
+    buildBenchVisibilityTable(json.figures),
     isRepeated
       ? escapedHtml`<p class="fact">${describeRepetitions(summaries)}. Bars in the charts are the same intervals.</p>`
       : undefined,

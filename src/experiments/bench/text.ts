@@ -30,6 +30,8 @@ import { type Block, figureTable, type Note, type TableBlock } from '../../repor
 import { formatBlocksAsText } from '../../report/text/result-page.ts';
 import { describeWrites } from '../run/footprint.ts';
 import { findLongestErrorStallNs } from './thresholds.ts';
+import { findSlowestNode } from '../../analysis/staleness/visibility-summary.ts';
+import { buildVisibilityTable, formatVisibility } from '../../report/text/visibility.ts';
 
 /** Above this CPU use by other programs, the results get a warning. */
 const BACKGROUND_LOAD_WARNING_CORES = 0.35;
@@ -82,7 +84,9 @@ export function describeBenchResults(results: BenchResults): string {
   if (figures.length === 0) return 'nothing was measured\n';
   const isRepeated = figures.some(({ repetition = 1 }) => repetition > 1);
   const summaries = summarizeMeasurements(results);
-  const tables = isRepeated ? [buildSummaryTable(summaries)] : buildMeasurementTables(figures);
+  const tables = isRepeated
+    ? [buildSummaryTable(summaries), buildBenchVisibilityTable(figures)]
+    : buildMeasurementTables(figures);
   const repeat: readonly Note[] = isRepeated ? [['repeat', describeRepetitions(summaries)]] : [];
   const notes = toNotesBlock([...repeat, ...listBenchNotes(results)]);
   return formatBlocksAsText([...tables, notes], { alignRight: (column) => column > 0 });
@@ -153,6 +157,7 @@ function buildPerformanceRow(figures: LoadMeasurement): TableRow {
     }),
     ...buildLatencyCells(latency),
     ...(stallNs === undefined ? {} : { 'max ms': `>${Math.floor(stallNs / 1e6)}` }),
+    ...buildVisibilityCells(figures),
     started: String(figures.started),
     errors: String(errors),
     'error rate': formatPercent(figures.errorRate),
@@ -169,10 +174,33 @@ function buildTypeRows(figures: LoadMeasurement): readonly TableRow[] {
           ...buildLatencyCells(latency),
         }))
       : splitByFunction(figures).map((one) => ({
-          ...buildPerformanceRow(one),
+          ...buildPerformanceRow({ ...one, visibility: [] }),
           operation: `  ${one.operation}`,
         }));
   return rows.length > 1 ? rows : [];
+}
+
+function buildVisibilityCells({ visibility = [] }: LoadMeasurement): TableRow {
+  const [p50, p99] = (['p50', 'p99'] as const).map((statistic) => {
+    const slowest = findSlowestNode(visibility, statistic);
+    return slowest === undefined ? '' : formatVisibility(slowest[`${statistic}Ns`], slowest);
+  });
+  return { 'visible p50': p50 ?? '', 'visible p99': p99 ?? '' };
+}
+
+/** Returns the times to visibility of each measurement and node; undefined without replicas. */
+export function buildBenchVisibilityTable(
+  figures: readonly LoadMeasurement[],
+): TableBlock | undefined {
+  const tables = figures.map((one) => ({
+    name: describeMeasurement(one),
+    table: buildVisibilityTable(one),
+  }));
+  const rows = tables.flatMap(({ name, table }) => table.slice(1).map((row) => [name, ...row]));
+  const [header = []] = tables[0]?.table ?? [];
+  return rows.length === 0
+    ? undefined
+    : figureTable('Time to visibility', ['measurement', ...header], rows);
 }
 
 function buildLatencyCells(latency: LoadMeasurement['latency']): TableRow {

@@ -21,9 +21,16 @@ export function allowReplicaReads(
   const stale = { allows: ['stale-read'], note } as const;
   if (promise.consistency === 'linearizable')
     return { ...promise, consistency: 'weaker', ...stale };
-  const { allows = stale.allows, needs, needsOldLeader, weaknesses = [] } = promise;
-  const isAllowed = allows.includes('stale-read') && needs === undefined && needsOldLeader !== true;
-  return isAllowed ? promise : { ...promise, weaknesses: [...weaknesses, stale] };
+  return allowsLag(promise)
+    ? promise
+    : { ...promise, weaknesses: [...(promise.weaknesses ?? []), stale] };
+}
+
+/** Whether the promise allows stale reads at any time, and not only across an event. */
+export function allowsLag(promise: ConsistencyPromise): boolean {
+  if (promise.consistency === 'linearizable') return false;
+  const { allows = ['stale-read'], needs, needsOldLeader } = promise;
+  return allows.includes('stale-read') && needs === undefined && needsOldLeader !== true;
 }
 
 /** Stale reads without any fault are what a proxy with replicas looks like from the outside. */

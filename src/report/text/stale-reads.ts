@@ -246,7 +246,7 @@ function describeUnrefutedGuarantees(report: StalenessReport): string {
   if (possible.type === 'linearizable') return 'the history is consistent with linearizability';
   if (possible.type === 'nothing')
     return 'no bound on staleness holds: the store lost, reordered or invented values';
-  const { guarantees } = possible;
+  const guarantees = possible.guarantees.filter((each) => report.guarantees[each].tested > 0);
   return guarantees.length === 0
     ? 'the history satisfies only the weakest guarantee: every value read had been written'
     : `the history is still consistent with ${guarantees.map((each) => GUARANTEE_NAMES[each]).join(', ')}`;

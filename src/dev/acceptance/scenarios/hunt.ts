@@ -117,7 +117,8 @@ export const progressSound: Scenario = {
     const shop = path.join(ROOT, 'docs/examples/shop');
     const targets: Readonly<Record<string, string>> = {
       etcd: ETCD,
-      redis: 'redis',
+      // Redis may not restart after a power failure, which would end the hunt with a true finding.
+      redis: 'redis --nemesis partition,kill,pause,crash-point,disk,clock',
       postgres: 'postgres --nodes 2',
       'go-raft': GO_RAFT_TARGET,
       'go-shard': GO_SHARD_TARGET,

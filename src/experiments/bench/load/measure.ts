@@ -31,6 +31,8 @@ export interface MeasureOptions extends Pick<LoadTiming, 'leadInMs' | 'measuredM
   readonly ceilingUrl: string | undefined;
   /** Called at the start and end of each measured interval, for the store and the bare server. */
   readonly onCounting: (isCounting: boolean) => void;
+  /** Called at the start and end of each measured interval of the store. */
+  readonly onInterval?: (bound: 'fromNs' | 'toNs') => void;
 }
 
 /** The bare server is measured for this share of the time, because it varies less than a store. */
@@ -62,10 +64,12 @@ export async function measureCombination(
     ...time,
     begin() {
       options.onCounting(true);
+      options.onInterval?.('fromNs');
       meter.beginInterval();
       readSyncs();
     },
     end() {
+      options.onInterval?.('toNs');
       meter.endInterval();
       readSyncs();
     },

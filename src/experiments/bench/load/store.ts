@@ -32,10 +32,15 @@ export class BenchCluster {
   }
 
   /** Returns the leader with the highest term, or else the first node. */
-  async findLeader(): Promise<NodeId> {
+  findLeader(): Promise<NodeId> {
+    return this.findPrimary(this.target.hasLeader === true);
+  }
+
+  /** Like `findLeader`, but by default also for a store without elections. */
+  async findPrimary(hasRoles = true): Promise<NodeId> {
     const nodes = this.listServingNodes();
     const first = defined(nodes[0], 'the cluster has no node that serves clients');
-    if (this.target.hasLeader !== true || nodes.length === 1) return first;
+    if (!hasRoles || nodes.length === 1) return first;
     const probes = nodes.map(async (node) => {
       const status = await this.target
         .probe(this.url(node), PROBE_TIMEOUT_NS)

@@ -1,0 +1,168 @@
+import { MODELS } from '../../../checker/index.ts';
+import { visibility } from '../../../workloads/visibility.ts';
+import { readHistory } from '../../analysis/histories/read.ts';
+import { measureStaleness } from '../../analysis/staleness/measure.ts';
+import {
+  listNodesBehind,
+  type NodeVisibility,
+  summarizeVisibility,
+} from '../../analysis/staleness/visibility-summary.ts';
+import type { Clock } from '../../contracts/clock.ts';
+import type { NodeId } from '../../contracts/names.ts';
+import { awaitCatchUp, CATCH_UP_WAIT_NS } from '../../harness/catch-up.ts';
+import { runGeneratorOnClients } from '../../harness/interpreter/interpreter.ts';
+import { createClosedLoopPacer } from '../../harness/interpreter/pace.ts';
+import { assignRoundRobin } from '../../harness/interpreter/placement.ts';
+import type { ClientDependencies } from '../../harness/interpreter/ports.ts';
+import { LagTracker } from '../../harness/lag-tracker.ts';
+import { HistoryRecorder } from '../../harness/recorder.ts';
+import { renewConnections } from '../../harness/renewed-client.ts';
+import { DEFAULT_RUN_TIMEOUTS } from '../../harness/run-options.ts';
+import { defined } from '../../lib/assert.ts';
+import { isModulePath } from '../../lib/module-path.ts';
+import { makeRandom } from '../../lib/prng.ts';
+import type { CatchUpRecord } from '../../results/catch-up.ts';
+import { LineWriter } from '../../results/line-writer.ts';
+import { withKeyPrefix } from '../../targets/key-prefix.ts';
+import { findWorkloadMismatch } from '../../targets/workload-compatibility.ts';
+import type { RunConfig } from '../run/options.ts';
+import { allowsLag } from '../run/replicas.ts';
+import type { BenchCluster } from './load/store.ts';
+
+/** The probe shares the store and the CPUs with the load, so it is lighter than that of `gong stale`. */
+const WRITES_PER_SECOND = 5;
+const READS_PER_SECOND = { total: 80, perNodeMin: 20 };
+const CONNECTIONS_PER_NODE = 4;
+
+export interface VisibilityProbeOptions {
+  readonly run: RunConfig;
+  readonly store: BenchCluster;
+  readonly clock: Clock;
+  /** The path of the probe's history. */
+  readonly file: string;
+  readonly signal: AbortSignal;
+}
+
+/** Whether the reads of a benchmark may lag even without a fault, so that the load can cause a lag. */
+export function hasLaggingReplicas({
+  target,
+  promise,
+  replicasBehind,
+  workload,
+}: RunConfig): boolean {
+  const canProbe =
+    !isModulePath(workload.model) &&
+    findWorkloadMismatch(target, promise, visibility) === undefined;
+  return canProbe && (replicasBehind.length > 0 || allowsLag(promise));
+}
+
+/**
+ * Runs the workload `visibility` on the replicas while `measure` runs.
+ *
+ * @returns a function that gives the visibility of the writes in an interval of the run
+ */
+export async function probeVisibilityDuring(
+  options: VisibilityProbeOptions,
+  measure: () => Promise<void>,
+): Promise<(fromNs: number, toNs: number) => readonly NodeVisibility[]> {
+  const { run, store, clock, file, signal } = options;
+  const primary = await store.findPrimary();
+  const replicas = store
+    .listServingNodes()
+    .filter((node) => node !== primary || run.replicasBehind.includes(node));
+  const nodes = replicas.length === 0 ? [primary] : replicas;
+  const lag = new LagTracker(visibility);
+  const sink = new LineWriter(file, run.linesWaitMs);
+  const ended = new AbortController();
+  let catchUp: CatchUpRecord;
+  try {
+    const recorder = new HistoryRecorder({
+      clock,
+      sink,
+      onFinished: (one) => lag.record(one, false),
+    });
+    const ports = createPorts(options, recorder);
+    const polling = pollNodes(options, { ports, primary, nodes, end: ended.signal });
+    // Neither task may outlive an error of the other.
+    const [measured, polled] = await Promise.allSettled([
+      measure().finally(() => ended.abort()),
+      polling,
+    ]);
+    if (measured.status === 'rejected') throw measured.reason;
+    if (polled.status === 'rejected') throw polled.reason;
+    catchUp = await awaitCatchUp({
+      ...ports,
+      lag,
+      workload: visibility,
+      nodes,
+      mayLag: () => true,
+      renewsConnections: run.target.hasCostlyClients !== true,
+      waitNs: CATCH_UP_WAIT_NS,
+      firstProcess: polled.value,
+      signal,
+    });
+  } finally {
+    sink.close();
+  }
+  const model = defined(MODELS.get(visibility.model), 'the register model is missing');
+  const { observations } = measureStaleness((await readHistory(file)).columns, model);
+  const behind = listNodesBehind(observations, {
+    hasTimes: true,
+    catchUp: signal.aborted ? undefined : catchUp,
+  });
+  return (fromNs, toNs) =>
+    summarizeVisibility(
+      observations,
+      { behind, roles: undefined },
+      (ns) => ns >= fromNs && ns <= toNs,
+    );
+}
+
+function createPorts(
+  { run, store, clock }: VisibilityProbeOptions,
+  recorder: HistoryRecorder,
+): ClientDependencies {
+  const target = withKeyPrefix(run.target, 'visibility-');
+  const options = { readMode: run.readMode, model: visibility.model, inSessions: false };
+  return {
+    clock,
+    recorder,
+    connect: (node) => target.connect(store.url(node), options),
+    deadlineNs: run.limits.operationNs ?? DEFAULT_RUN_TIMEOUTS.operationNs,
+    pauseAfterFailNs: DEFAULT_RUN_TIMEOUTS.pauseAfterFailNs,
+  };
+}
+
+interface PolledNodes {
+  readonly ports: ClientDependencies;
+  readonly primary: NodeId;
+  readonly nodes: readonly NodeId[];
+  readonly end: AbortSignal;
+}
+
+function pollNodes(
+  { run, clock }: VisibilityProbeOptions,
+  { ports, primary, nodes, end }: PolledNodes,
+): Promise<number> {
+  const polling = defined(visibility.polling, 'the workload does not poll');
+  const concurrency = polling.countClients(nodes.length, CONNECTIONS_PER_NODE);
+  const readRate = Math.max(READS_PER_SECOND.perNodeMin, READS_PER_SECOND.total / nodes.length);
+  const load = {
+    ...run.load,
+    concurrency,
+    settings: { readRate },
+    polling: { nodes: nodes.length, writesPerSecond: WRITES_PER_SECOND },
+  };
+  return runGeneratorOnClients({
+    ...ports,
+    ...(run.target.hasCostlyClients !== true && {
+      connect: renewConnections(ports.connect, clock, polling.connectionNs),
+    }),
+    generator: visibility.generator(load, makeRandom(run.seed)),
+    pace: createClosedLoopPacer(),
+    nodes,
+    concurrency,
+    chooseNode: (client, { f }) => (f === 'write' ? primary : assignRoundRobin(nodes)(client)),
+    signal: end,
+  });
+}
