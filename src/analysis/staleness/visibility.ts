@@ -14,6 +14,7 @@ import type { RegisterVersions } from './versions.ts';
 
 /** A write is unobserved if its node served more other operations than this between the two bounds. */
 const OPERATIONS_BETWEEN_BOUNDS_MAX = 50;
+const FRESH_SERIES_FACTOR = 2;
 
 /** What the reads of one node show about one acknowledged write. */
 export interface WriteVisibility {
@@ -116,20 +117,24 @@ interface NodeReads {
 }
 
 /**
- * Returns the start of the node's last stale read, unless a later read proves that the node has advanced.
- * A node that had already returned the missed write has replicas behind it, so a later read proves nothing.
+ * Returns the start of the node's last stale read, unless later reads prove that the node has advanced.
+ * If fresh reads lie between the misses of one write, the node has replicas behind it. Only a much
+ * longer series of fresh reads is then a proof.
  */
 function findPendingMissNs(
-  versions: RegisterVersions,
+  { table }: RegisterVersions,
   { rows, stale }: NodeReads,
 ): number | undefined {
   const last = stale.at(-1);
   if (last === undefined) return undefined;
-  const { table, of, writer } = versions;
-  const hadReturnedWrite = (row: number): boolean =>
-    (table.return[row] as number) < (table.invoke[last.row] as number) &&
-    (writer[of[row] as number] as number) >= last.newer;
-  const isPending = rows.at(-1) === last.row || rows.some(hadReturnedWrite);
+  const positions = stale.flatMap(({ row, newer }) =>
+    newer === last.newer ? countValuesBelow(rows, row) : [],
+  );
+  const freshMax = positions.reduce(
+    (max, at, i) => Math.max(max, at - (positions[i - 1] ?? at) - 1),
+    0,
+  );
+  const isPending = rows.length - 1 - (positions.at(-1) ?? 0) <= FRESH_SERIES_FACTOR * freshMax;
   return isPending ? table.columns.invokeTime[last.row] : undefined;
 }
 

@@ -42,7 +42,8 @@ test.each([
   ['versions(p50) < 99', false, 'lost or reordered', 'c1 c2 r1 c2'],
   ['staleness(max) < 1h', true, '13.0 s', 'w1 w2? r2 r1 final r1*6 r2'],
   ['staleness(max) < 1ms', true, '0 ns', 'w1 w2? final r1*5'],
-  ['versions(max) < 9', true, '2', 'c1 c2 r1 c3 final r1*5'],
+  ['versions(max) < 9', false, 'stopped advancing', 'c1 c2 r1 c3 final r1*5'],
+  ['versions(max) < 9', true, '2', 'c1 c2 r1 c3 final r1*5 r3'],
 ])('the threshold %s holds: %s, %s', (text, kept, shown, steps) => {
   expect(evaluate(text, measureSteps(steps))).toMatchObject({
     kept,

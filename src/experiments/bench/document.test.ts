@@ -55,7 +55,7 @@ test('the table, the progress line and bench.csv show the error rate beside the 
   expect(text).toMatch(/^ +20 failed: HTTP 503$/m);
   expect(formatProgressLine(one)).toContain('error rate 2 %');
   expect(formatBenchCsv({ ...JSON_OF_TWO, figures: [one] })).toMatch(
-    /,started,succeeded,failed,unanswered,error_rate,error_kinds,repetition,commit,protocol\n.*,1000,980,20,0,0\.020000,20 failed: HTTP 503,1,,\n/,
+    /,started,succeeded,failed,unanswered,error_rate,error_kinds,repetition,commit,protocol,visibility_p50_ms,.*\n.*,1000,980,20,0,0\.020000,20 failed: HTTP 503,1,,,,,\n/,
   );
 });
 

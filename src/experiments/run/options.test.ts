@@ -82,24 +82,40 @@ describe('spare nodes', () => {
 });
 
 describe('--read-from', () => {
-  test('accepts any, leader and follower, but the last two only if the target has a leader', async () => {
+  test('accepts any, leader and follower', async () => {
     for (const readFrom of ['any', 'leader', 'follower']) {
       expect(await read({ readFrom })).toMatchObject({ readFrom });
     }
     await expect(read({ readFrom: 'nearest' })).rejects.toMatchObject({ code: 'GONG-E063' });
-    const target = writeTempFile('mine.mjs', `export const target = { ${MEMBERS} };`);
-    const mine = { target, nodes: '3' };
-    expect(await read({ ...mine, readFrom: 'any' })).toMatchObject({ readFrom: 'any' });
-    await expect(read({ ...mine, readFrom: 'leader' })).rejects.toMatchObject({
-      code: 'GONG-E166',
-    });
   });
 });
 
-test('the final reads of a weak read mode wait for the staleness that a threshold allows', async () => {
-  const threshold = ['staleness(max) < 14s', 'p99 < 1m'];
-  expect((await read({ readMode: 'stale', threshold })).limits.convergeNs).toBe(14e9);
-  expect((await read({ threshold })).limits.convergeNs).toBeUndefined();
+test.each([
+  [['staleness(max) < 14s', 'p99 < 1m'], 14e9],
+  [['visibility(max) < 1s', 'staleness(max) < 2m'], 120e9],
+  [['visibility(p99) < 1s'], 30e9],
+  [['versions(max) < 2'], 30e9],
+  [['p99 < 1m'], undefined],
+])('with the thresholds %j, a run waits %s ns for its nodes', async (threshold, waitNs) => {
+  expect((await read({ readMode: 'stale', threshold })).limits.catchUpNs).toBe(waitNs);
+});
+
+test.each([
+  [{ readMode: 'stale' }, 'steady'],
+  [{ readMode: 'stale', keyOps: '20' }, undefined],
+  [{ keyOps: '20', threshold: ['staleness(p50) < 1s'] }, 'always'],
+  [{}, undefined],
+])('with %j, keys outlive the lag: %s', async (flags, expected) => {
+  expect((await read(flags)).load.outlivesLag).toBe(expected);
+});
+
+test('a declared proxy allows stale reads, and must be one of the nodes', async () => {
+  expect(await read({ replicasBehind: 'n2', workload: 'visibility' })).toMatchObject({
+    hasWeakReads: true,
+    model: 'lagging-register',
+    promise: { note: 'replicas behind n2 serve reads' },
+  });
+  await expect(read({ replicasBehind: 'n9' })).rejects.toMatchObject({ code: 'GONG-E063' });
 });
 
 test('a run that may excuse a documented violation does not stop at it', async () => {

@@ -1,0 +1,227 @@
+import { describe, expect, test } from 'vitest';
+import { rwRegister } from '../../workloads/register.ts';
+import { visibility } from '../../workloads/visibility.ts';
+import { measureRunStaleness } from '../analysis/staleness/files/run-staleness.ts';
+import { evaluateStaleness } from '../analysis/thresholds/staleness-threshold.ts';
+import { parseThreshold } from '../analysis/thresholds/threshold.ts';
+import { assert, defined } from '../lib/assert.ts';
+import { MILLISECOND, SECOND } from '../lib/duration.ts';
+import type { Manifest } from '../results/manifest.ts';
+import type { RunOptions } from './run-options.ts';
+import { executeOnFakeStore } from './testing/fake-run.ts';
+import { lagBy, LaggingStore, type Replay, stopAt } from './testing/lagging-store.ts';
+
+const CURRENT = [lagBy(0)];
+const REGISTERS = {
+  workload: rwRegister,
+  seeksOverlap: true,
+  load: {
+    concurrency: 6,
+    keyOps: 20,
+    values: undefined,
+    ratePerSecond: 200,
+    outlivesLag: 'always',
+  },
+} as const;
+
+/** Runs the probe for ten seconds, unless `options` has another workload. */
+async function run(
+  endpoints: readonly (readonly Replay[])[],
+  options: Partial<RunOptions> = {},
+  prepare: (store: LaggingStore) => void = () => {},
+) {
+  const nodes = endpoints.length;
+  let created: LaggingStore | undefined;
+  const { result, paths } = await executeOnFakeStore([], (_, clock) => {
+    const store = (created = new LaggingStore(clock, endpoints));
+    prepare(store);
+    return {
+      target: store.target(),
+      up: async () => store.cluster(),
+      workload: visibility,
+      load: {
+        ...{ keyOps: 200, values: undefined, ratePerSecond: undefined },
+        concurrency: defined(visibility.polling, 'no polling').countClients(nodes, 10),
+        polling: { nodes, writesPerSecond: 10 },
+      },
+      hasWeakReads: true,
+      limits: { catchUpNs: 15 * SECOND },
+      ...options,
+    };
+  });
+  const manifest = { model: 'register', config: {} } as Manifest;
+  const report = defined(await measureRunStaleness(paths, manifest), 'nothing was measured');
+  const judge = (text: string): string => {
+    const parsed = parseThreshold(text, []);
+    assert(parsed.ok && parsed.threshold.metric.type === 'staleness', 'the threshold is malformed');
+    const { kept, isUnproven } = evaluateStaleness(
+      parsed.threshold,
+      parsed.threshold.metric,
+      report,
+    );
+    return kept ? 'passed' : isUnproven ? 'unproven' : 'broken';
+  };
+  return { ...result, report, judge, store: defined(created, 'the store was not created') };
+}
+
+describe('the probe', () => {
+  test('measures the lag of each replica within its resolution', async () => {
+    const lagsNs = [0, 100 * MILLISECOND, 1.234 * SECOND, 12 * SECOND];
+    const { report, gateFailures, judge } = await run(lagsNs.map((ns) => [lagBy(ns)]));
+    expect(gateFailures).toEqual([]);
+    expect(report.visibility.map(({ role }) => role)).toEqual([
+      'primary',
+      'replica',
+      'replica',
+      'replica',
+    ]);
+    for (const [
+      i,
+      { p50Ns, maxNs, atLeast, resolutionNs, neverVisible },
+    ] of report.visibility.entries()) {
+      // A request takes 1 ms each way.
+      const trueNs = Math.max(0, (lagsNs[i] ?? 0) - 2 * MILLISECOND);
+      expect(atLeast.maxNs).toBeLessThanOrEqual(trueNs);
+      expect(p50Ns).toBeGreaterThanOrEqual(trueNs);
+      expect(maxNs).toBeLessThan(trueNs + 30 * MILLISECOND);
+      expect(resolutionNs).toBeLessThan(30 * MILLISECOND);
+      expect(neverVisible).toBe(0);
+    }
+    expect(report.guarantees.readYourWrites).toMatchObject({ tested: 100, broken: 100 });
+    expect(report.guarantees.monotonicReads.broken).toBeGreaterThan(0);
+    expect(['13s', '11.998s', '11s'].map((limit) => judge(`visibility(p99) < ${limit}`))).toEqual([
+      'passed',
+      'unproven',
+      'broken',
+    ]);
+  });
+
+  test('uses one key, and sends each endpoint fewer than 200 requests per second', async () => {
+    const { store } = await run([CURRENT, [lagBy(SECOND)]]);
+    expect(store.keyCount).toBe(1);
+    for (const count of store.requests.values()) expect(count / 10).toBeLessThan(130);
+  });
+
+  test('writes to the first node of a store without roles', async () => {
+    const { statistics } = await run(
+      [CURRENT, CURRENT],
+      {},
+      (store) => (store.reportsRoles = false),
+    );
+    expect(statistics?.operations).toMatchObject({ fail: 0, info: 0 });
+  });
+
+  test('reports the slowest of the replicas behind one endpoint', async () => {
+    const { report } = await run([[lagBy(0), lagBy(300 * MILLISECOND), lagBy(2 * SECOND)]], {
+      replicasBehind: ['n1'],
+    });
+    expect((report.visibility[0]?.p50Ns ?? 0) / SECOND).toBeCloseTo(2, 1);
+    expect(report.behind).toEqual([]);
+  });
+});
+
+describe.each([
+  ['the probe', {}],
+  ['rotating keys', REGISTERS],
+])('with %s', (_, options) => {
+  test.each([
+    ['before the run', [stopAt(0)]],
+    ['in the last second', [stopAt(9.5 * SECOND)]],
+    ['behind a load balancer', [lagBy(0), lagBy(0), stopAt(9.5 * SECOND)]],
+  ])('a replica that stops %s breaks every limit', async (__, replica) => {
+    const { report, judge, hasMissingWrites } = await run([CURRENT, replica], options);
+    expect(report.behind).toMatchObject([{ node: 'n2' }]);
+    expect(report.visibility[1]).toMatchObject({
+      maxNs: null,
+      neverVisible: expect.toSatisfy((n) => n > 0),
+    });
+    expect([hasMissingWrites, report.missingWrites]).toEqual([false, []]);
+    for (const limit of [
+      'staleness(max) < 15s',
+      'staleness(p50) < 15s',
+      'visibility(max) < 15s',
+      'versions(max) < 9999',
+    ])
+      expect([limit, judge(limit)]).toEqual([limit, 'broken']);
+    expect(judge('staleness(max) < 1h')).toBe('unproven');
+  });
+
+  test('the median age is the lag', async () => {
+    const { report, judge } = await run([CURRENT, [lagBy(2 * SECOND)]], options);
+    expect((report.rows[2]?.p50Ns ?? 0) / SECOND).toBeCloseTo(2, 0);
+    expect(judge('staleness(max) < 3s')).toBe('passed');
+  });
+
+  test('a store that is behind as a whole has not lost its writes', async () => {
+    const { report, catchUp, gateFailures, judge } = await run(
+      [[lagBy(60 * SECOND)]],
+      options,
+      (store) => (store.reportsRoles = false),
+    );
+    expect(catchUp).toMatchObject({ behind: ['n1'], isStoreBehind: true });
+    expect([report.missingWrites, gateFailures]).toEqual([[], []]);
+    expect(judge('staleness(max) < 15s')).toBe('broken');
+  });
+
+  test('writes that the primary lacks are lost', async () => {
+    const { report } = await run(
+      [CURRENT, CURRENT],
+      options,
+      (store) => (store.dropsWrite = (ns) => ns > 9 * SECOND),
+    );
+    expect(report.missingWrites).toMatchObject([{ kind: 'lost' }]);
+  });
+});
+
+test('writes are lost if a store without roles returns later ones', async () => {
+  const { report } = await run([CURRENT], REGISTERS, (store) => {
+    store.reportsRoles = false;
+    store.dropsWrite = (ns) => ns > 2 * SECOND && ns < 8 * SECOND;
+  });
+  expect(report.missingWrites).toMatchObject([{ kind: 'lost' }]);
+});
+
+describe('without a wait after the load', () => {
+  const plain = { ...REGISTERS, limits: {} };
+
+  test.each([
+    ['has never advanced', [stopAt(0)], 'unproven'],
+    ['has stopped', [(ns: number) => Math.min(ns - 50 * MILLISECOND, 9 * SECOND)], 'unproven'],
+    ['has a stopped replica behind it', [lagBy(0), stopAt(6 * SECOND)], 'unproven'],
+    ['lags by 3 s', [lagBy(3 * SECOND)], 'passed'],
+    [
+      'has recovered',
+      [(ns: number) => (ns < 7 * SECOND ? Math.min(ns, 2 * SECOND) : ns)],
+      'passed',
+    ],
+  ])('the limit on a node that %s', async (_, replica, expected) => {
+    const { judge } = await run([CURRENT, replica], plain);
+    expect(judge('staleness(max) < 30s')).toBe(expected);
+  });
+
+  test('writes avoid a read-only node, and their clients read from it', async () => {
+    const { statistics, report } = await run([CURRENT, [lagBy(SECOND)]], plain);
+    expect(statistics?.operations.fail).toBe(0);
+    expect(report.guarantees.readYourWrites.broken).toBeGreaterThan(0);
+    // No client changes the node from which it reads.
+    expect(report.guarantees.monotonicReads.tested).toBe(0);
+  });
+
+  test('read your writes is not exercised if the writers read only from the primary', async () => {
+    const { report } = await run(
+      [CURRENT, [lagBy(SECOND)]],
+      plain,
+      (store) => (store.reportsRoles = false),
+    );
+    expect(report.guarantees.readYourWrites).toEqual({ tested: 0, broken: 0, undecided: null });
+  });
+
+  test('--read-from needs only the roles of the nodes', async () => {
+    const options = { ...plain, readFrom: 'follower' } as const;
+    const { report } = await run([CURRENT, CURRENT], options);
+    expect(report.rows[2]?.reads).toBeGreaterThan(5 * (report.rows[1]?.reads ?? 0));
+    await expect(
+      run([CURRENT, CURRENT], options, (store) => (store.reportsRoles = false)),
+    ).rejects.toMatchObject({ code: 'GONG-E166' });
+  });
+});
