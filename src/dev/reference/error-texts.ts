@@ -409,8 +409,8 @@ export const ERROR_TEXTS: ErrorTexts = {
     'use the workload register, kv or staleness, or check the history with gong check',
   ],
   E291: [
-    'gong stale needs either a history or --read-modes, but not both',
-    'run gong stale results/latest, or gong stale --read-modes all',
+    'gong stale needs a target, a history or --read-modes, and --read-modes excludes a history and --read-mode',
+    'run gong stale --target NAME, gong stale results/latest, or gong stale --read-modes all',
   ],
   E292: [
     'staleness cannot be measured, because no read succeeded or every value was written more than once',
