@@ -11,6 +11,7 @@ import { createLocalFileControl } from './local/node-files.ts';
 test.each([
   ['rejects', 'n3', false],
   ['rejects rejects', 'n3', false],
+  ['repairs', 'n3', false],
   ['tolerates', 'n3', true],
   ['tolerates', 'n1', false],
   ['tolerates rejects', 'n3', true],
@@ -23,9 +24,11 @@ test.each([
     const clock = new SimulatedClock();
     const store = new FakeStore(clock, 3);
     let accepted: string | undefined;
+    let isRepairing = false;
     const start = async (node: NodeId): Promise<void> => {
       if ([undefined, project.read('n3/table')].includes(accepted))
         await store.processes.start(node);
+      else if (isRepairing) project.write('n3/table', accepted ?? '');
     };
     const files = createLocalFileControl(project.root);
     const cluster = withDataCorruption(
@@ -39,7 +42,8 @@ test.each([
     const explained: boolean[] = [];
     cluster.onUnexpectedExit(({ explainedBy }) => explained.push(explainedBy !== undefined));
     for (const [i, reaction] of reactions.split(' ').entries()) {
-      accepted = reaction === 'rejects' ? project.read('n3/table') : undefined;
+      accepted = reaction === 'tolerates' ? undefined : project.read('n3/table');
+      isRepairing = reaction === 'repairs';
       await using _fault = await cluster.damage?.damage([nodeId('n3')], 'bit-flip', {
         seed: `${i}`,
       });

@@ -55,7 +55,7 @@ export function withDataCorruption(cluster: Cluster, options: DamageDependencies
   });
 }
 
-/** Restores the original data of a damaged node, or returns false if the node has written in its place. */
+/** Restores the original data of a damaged node, or returns false if the node has written other data in its place. */
 type UndoDamage = (stored: NodeFiles) => Promise<boolean>;
 
 interface DamageWithActualKind {
@@ -278,8 +278,9 @@ async function applyDamage(stored: NodeFiles, damage: DataFileDamage): Promise<U
     const flipped = defined(before[0], `${path} has no byte at offset ${at}`) ^ BIT_FLIP_MASK;
     await stored.write(path, at, Uint8Array.of(flipped));
     return async (later) => {
-      if ((await find(later)) === undefined || (await later.read(path, at, 1))[0] !== flipped)
-        return false;
+      const [byte] = (await find(later)) === undefined ? [] : await later.read(path, at, 1);
+      // The node may have repaired the file itself.
+      if (byte !== flipped) return byte === before[0];
       await later.write(path, at, before);
       return true;
     };
@@ -291,7 +292,9 @@ async function applyDamage(stored: NodeFiles, damage: DataFileDamage): Promise<U
   await stored.resize(path, keptBytes);
   return async (later) => {
     const file = await find(later);
-    if (file === undefined || (await measureData(file, later)) !== keptData) return false;
+    if (file === undefined) return false;
+    if ((await measureData(file, later)) !== keptData)
+      return Buffer.compare(await later.read(path, keptBytes, lostBytes), lost) === 0;
     await later.write(path, keptBytes, lost);
     await later.resize(path, Math.max(bytes, file.bytes));
     return true;

@@ -1,6 +1,7 @@
 import type { NodeId } from '../contracts/names.ts';
 import { getOrCreate } from '../lib/get-or-create.ts';
 import type { FinishedOperation } from './recorder.ts';
+import { PLAIN_WRITES } from './unwritten-keys.ts';
 
 /** A node serves beside the others once it has taken this many turns with them in one period. */
 const TURNS_MIN = 3;
@@ -24,6 +25,8 @@ export interface Refusal {
   readonly count: number;
   readonly error: string;
   readonly isBeyondChance: boolean;
+  /** Whether a write without a condition has failed. */
+  readonly hasPlainWrite: boolean;
   /** The balance of each node at the first failure. */
   readonly balances: ReadonlyMap<Service, number>;
 }
@@ -44,7 +47,7 @@ export class NodeServiceTracker {
   }
 
   /** Takes the operations of the periods in which all nodes are healthy and no fault is active. */
-  record({ node, completion, invokedNs, completedNs }: FinishedOperation): void {
+  record({ node, invocation, completion, invokedNs, completedNs }: FinishedOperation): void {
     const service = getOrCreate(this.#services, node, (): Service => ({
       before: { ok: 0, failed: 0, role: undefined },
       turns: 0,
@@ -52,6 +55,8 @@ export class NodeServiceTracker {
       refusal: undefined,
     }));
     const { before, refusal } = service;
+    // A node that cannot write may still refuse a comparison.
+    if (completion.type === 'ok' && completion.applied === false && refusal?.hasPlainWrite) return;
     service.balance += completion.type === 'ok' ? 1 : -1;
     if (completion.type !== 'ok') {
       const { sinceNs = invokedNs, count = 0 } = refusal ?? {};
@@ -65,6 +70,7 @@ export class NodeServiceTracker {
         count: count + 1,
         error,
         isBeyondChance,
+        hasPlainWrite: refusal?.hasPlainWrite === true || PLAIN_WRITES.has(invocation.f),
         balances:
           refusal?.balances ?? new Map(this.#services.values().map((one) => [one, one.balance])),
       };

@@ -250,3 +250,32 @@ test.each<[string, number, Respond, Setup?]>([
     ...Array(count).fill('serving-at-end'),
   ]);
 });
+
+test('a node that refuses comparisons, but accepts no write, is a stall', async () => {
+  const { stalls } = await run(({ f, node, second }) => {
+    if (node !== 'n2' || second < 2 || f === 'read') return false;
+    return f === 'cas' ? { type: 'ok', value: null, applied: false } : FAIL;
+  });
+  expect(stalls).toMatch(/^n2 served no write/);
+});
+
+test('lasting damage of one node does not let a store pass that accepts no write', async () => {
+  const { gateFailures } = await runOnFakeStore([], (store, clock) => {
+    const plain = store.createFakeTarget();
+    const connect: Target['connect'] = (...args) => {
+      const client = plain.connect(...args);
+      const invoke: typeof client.invoke = async (invocation, deadlineNs) =>
+        invocation.f !== 'read' && clock.now() > 3 * SECOND
+          ? FAIL
+          : client.invoke(invocation, deadlineNs);
+      return { invoke, [Symbol.asyncDispose]: () => client[Symbol.asyncDispose]() };
+    };
+    const stateOf = (node: string) => (node === 'n3' ? 'damaged' : 'intact');
+    return {
+      target: { ...plain, hasLeader: false, connect },
+      up: async () => ({ ...store.cluster(), damage: { ...store.damage, stateOf } }),
+      progressTimeoutNs: 5 * SECOND,
+    };
+  });
+  expect(gateFailures).toMatchObject([{ gate: 'serving-at-end' }]);
+});

@@ -182,7 +182,9 @@ class RunSession {
       ? runSanityChecks({ ...input, storedData: this.#storedData, isDiskSpent })
       : undefined;
     const failures = gates?.failures ?? [];
-    const isUnwatched = isGated && this.#options.progressTimeoutNs === undefined;
+    // Lasting damage suspends the progress timeout, but a store that serves nothing must not pass.
+    const isUnwatched =
+      isGated && (this.#options.progressTimeoutNs === undefined || this.#hasDamagedNode());
     return {
       ...session.describeResult(),
       interrupted,
@@ -213,8 +215,7 @@ class RunSession {
   /** SAFETY: a search discards the runs without a result, but a store that hangs causes just such runs. */
   #checkOutage({ outages }: WorkloadSession): readonly SanityCheckFailure[] {
     const outage = outages.describe(this.#suspectOutageNs) ?? this.#suspectNode;
-    const isExplained =
-      this.#hasStalled || this.#exits.crashedNodes.length > 0 || this.#hasDamagedNode();
+    const isExplained = this.#hasStalled || this.#exits.crashedNodes.length > 0;
     if (outage === undefined || isExplained) return [];
     const sentence = `expected the store to serve when the run ended, but ${outage}: check the node logs, and replay the run`;
     return [{ gate: OUTAGE_GATE, sentence }];

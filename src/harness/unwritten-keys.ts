@@ -7,7 +7,7 @@ import type { NodeId } from '../contracts/names.ts';
 const SAMPLE_KEYS_MAX = 256;
 const TRACKED_KEYS_MAX = 16 * SAMPLE_KEYS_MAX;
 /** A correct store accepts these functions and steps in every state of a key. */
-const PLAIN_WRITES: ReadonlySet<Json | undefined> = new Set([
+export const PLAIN_WRITES: ReadonlySet<Json | undefined> = new Set([
   'write',
   'put',
   'add',

@@ -239,7 +239,7 @@ export const ERROR_TEXTS: ErrorTexts = {
   ],
   E164: ['--operation-timeout exceeds 24 days, which is the limit of a timer'],
   E165: ['--spares was given, but Gong cannot change the members of this cluster'],
-  E166: ['--read-from needs a leader, but the target does not declare one'],
+  E166: ['--read-from needs a leader, but no node reports that role'],
   E171: [
     'a threshold cannot be parsed, or gong stale got a threshold that is not about staleness',
     "write a metric, a comparison and a limit, such as 'p99(read) < 50ms' or 'staleness(max) < 200ms'",
