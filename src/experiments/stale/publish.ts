@@ -140,7 +140,7 @@ export async function saveStaleness(
 function describeStore(manifest: Manifest): NonNullable<StoredStaleReport['store']> {
   const { endpoints } = manifest.config;
   return {
-    program: formatProgram(manifest),
+    program: formatProgram({ ...manifest, program: manifest.program && { ...manifest.program, path: null } }),
     endpoints: Array.isArray(endpoints) ? endpoints.map(String) : [],
   };
 }
