@@ -11,6 +11,7 @@ export {
   isRollbackWord,
 } from './format/event-type-aliases.ts';
 export { createIgnoreTest } from './format/mapping.ts';
+export { suggestSkipping } from './format/skipped-entries.ts';
 export { isKeyLikeName } from './format/fields/aliases.ts';
 export { guessFieldRole } from './format/fields/roles.ts';
 export { FieldLedger } from './format/fields/ledger.ts';
@@ -23,6 +24,7 @@ export {
 } from './format/fields/usage.ts';
 export {
   isQuery,
+  KV_FUNCTION_BY_COMMAND,
   listWrittenValues,
   OVERWRITE_FUNCTIONS,
   WRITE_FUNCTIONS,
@@ -45,3 +47,4 @@ export { failedRowsOfKey } from './history/failed.ts';
 export { describeAssertion, isFailedAssertion } from './models/assertions.ts';
 export { formatTruncatedValue } from './models/register.ts';
 export { impliesLevel } from './transactions/levels.ts';
+export { lowerBound } from './lower-bound.ts';

@@ -20,7 +20,8 @@ export function openColumns(
   reading: ReadOptions,
   options: ScanOptions = {},
 ): ColumnReader {
-  if (reading.writeResults === 'previous' || changesResults(reading.mapping))
+  const { writeResults, mapping } = reading;
+  if (writeResults === 'previous' || changesResults(mapping) || mapping?.skip !== undefined)
     return openGeneralReader(format, reading, options);
   if (format === 'jsonl' && canUseStrictReader(reading)) return openStrictReader(options);
   if (reading.mapping === undefined && (format === 'json' || format === 'jsonl')) {

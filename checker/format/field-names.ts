@@ -16,7 +16,9 @@ import {
   type SampledColumn,
 } from './fields/sample.ts';
 import { NULLARY_FUNCTIONS, WRITE_FUNCTIONS } from './functions.ts';
+import { holdsDurations } from './fields/duration-column.ts';
 import {
+  DURATION_FIELD_NAMES,
   FALLBACK_ALIASES,
   FIELD_ALIASES,
   OUTCOME_FIELD_NAMES,
@@ -31,8 +33,9 @@ export const CANONICAL_FIELD_NAMES: readonly FieldName[] = Object.keys(
   FIELD_ALIASES,
 ) as readonly FieldName[];
 const FIELD_BY_NORMALIZED_NAME: ReadonlyMap<string, FieldName> = new Map(
-  // A field named `outcome` is the type, unless another field has the phase.
-  CANONICAL_FIELD_NAMES.filter((name) => name !== 'outcome').map(
+  // A field named `outcome` is the type, unless another field has the phase. Most
+  // files with a `duration` do not need it.
+  CANONICAL_FIELD_NAMES.filter((name) => name !== 'outcome' && name !== 'duration').map(
     (name) => [normalizeName(name), name] as const,
   ),
 );
@@ -52,6 +55,7 @@ export const CORE_OPERATION_FIELDS: readonly FieldName[] = [
   'value',
   'start',
   'end',
+  'duration',
 ];
 
 /**
@@ -112,6 +116,7 @@ export class FieldNameResolver {
     }
     if (this.#hasTransactions) this.#matchAliases('success', 'commit');
     this.#matchFallbackAliases();
+    this.#matchDuration();
     this.#reassignProcessColumn();
     for (const { name } of columns) if (!this.#known.has(name)) this.#known.set(name, undefined);
     this.#columns = [];
@@ -138,6 +143,24 @@ export class FieldNameResolver {
       const theirs = this.#mapping.fields?.[ours];
       return theirs === undefined || this.isFieldAssigned(ours) ? [] : [theirs];
     });
+  }
+
+  /** A message if the mapping gives one field two meanings, and the lost one is essential. */
+  get mappingConflict(): string | undefined {
+    for (const [ours, theirs] of Object.entries(this.#mapping.fields ?? {})) {
+      const other = this.#mapped.get(normalizeName(theirs));
+      if (other === ours || !this.isFieldAssigned(other as FieldName)) continue;
+      const pair = [ours, other].toSorted((a = '', b = '') => a.localeCompare(b)).join();
+      if (pair !== 'input,output' && !CORE_OPERATION_FIELDS.includes(ours as FieldName)) continue;
+      const remedy =
+        pair === 'end,start'
+          ? `; for one time and a duration, use ${JSON.stringify({ fields: { start: theirs, duration: 'NAME' } })}, or end in place of start`
+          : pair === 'input,output'
+            ? '; map it as value'
+            : '';
+      return `the mapping names ${theirs} as both ${ours} and ${other}, but a field can have only one meaning${remedy}`;
+    }
+    return undefined;
   }
 
   #findColumn(
@@ -212,6 +235,34 @@ export class FieldNameResolver {
         return hasValues && !hasValueInRows(this.#samplesOf('value'), rows);
       });
     }
+  }
+
+  /** A duration matters only to whole operations with one time. */
+  #matchDuration(): void {
+    if (this.#taken.has('duration') || !this.#columns.some(hasSamples)) return;
+    const isInvocation = (type: Json): boolean =>
+      typeof type !== 'object' &&
+      isInvocationWord(lookUpMapping(this.#mapping.types, String(type)) ?? type);
+    if (this.#samplesOf('type').some(isInvocation)) return;
+    // The completions of transactions need no times.
+    if (this.#hasTransactions && this.#taken.has('type') && !this.#taken.has('start')) return;
+    const columnOf = (ours: FieldName): SampledColumn | undefined =>
+      this.#columns.find(({ name }) => name === this.#sources.get(ours));
+    for (const ours of ['end', 'start'] as const) {
+      const column = columnOf(ours);
+      const other = columnOf(ours === 'end' ? 'start' : 'end') ?? columnOf('time');
+      if (column === undefined || other === undefined || this.#mapping.fields?.[ours] !== undefined)
+        continue;
+      if (!holdsDurations(column, other)) continue;
+      this.#taken.delete(ours);
+      this.#sources.delete(ours);
+      this.units.delete(ours);
+      this.#assignCanonicalName(column.name, 'duration');
+      return;
+    }
+    const [hasStart, hasEnd] = [this.#taken.has('start'), this.#taken.has('end')];
+    if (!hasStart && !hasEnd && !this.#taken.has('time')) return;
+    if (!hasStart || !hasEnd) this.#matchAliases('duration', DURATION_FIELD_NAMES, hasSamples);
   }
 
   /** A session may move between threads, and the clients of one program share its pid. */

@@ -19,6 +19,8 @@ import type { OperationParseOptions } from './parse-options.ts';
 import { OperationInterpreter } from './operations.ts';
 import { parsePlumeLine, PlumeInterpreter } from './plume.ts';
 import { detectTableShape, detectTableByStructure } from './csv/table-shape.ts';
+import { withoutCommentLines } from './json/comment-lines.ts';
+import { withoutSkippedEntries } from './skipped-entries.ts';
 import { JsonEntryReader } from './json/wrapper-reader.ts';
 
 /** The name of a supported history file format. */
@@ -68,7 +70,8 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
     {
       about: 'JSON objects with other or missing fields, in an array or concatenated',
       nil: 'absent',
-      fits: (head) => /^\s*(?:\[\s*)*\{\s*(?:"|\})/.test(head) && !isJsonLog(head),
+      fits: (head) =>
+        /^\s*(?:\[\s*)*\{\s*(?:"|\})/.test(withoutCommentLines(head)) && !isJsonLog(head),
       entries: (mapping) => new JsonEntryReader(mapping),
     },
   ],
@@ -130,7 +133,7 @@ export type EventOrder = 'lines' | 'time';
 
 /** Whether the first line looks like an event in Gong's format. The rest may be corrupt. */
 function isNativeFormat(head: string): boolean {
-  const [first = ''] = head.trimStart().split('\n', 1);
+  const [first = ''] = withoutCommentLines(head).trimStart().split('\n', 1);
   // Other formats may have an index too, but lack times or use strings as processes.
   const isForeign =
     /"process"\s*:\s*"(?!nemesis")/.test(first) ||
@@ -189,7 +192,8 @@ export function openHistory(
   const meaning = { nil: format.nil, ...options };
   const fields = name === 'json' ? 'fields' : name === 'jsonl' ? 'own' : 'exact';
   const operations = new OperationInterpreter(meaning, { fields, isShared });
-  return new HistoryReader(format.entries(mapping), operations, sink, name === 'jsonl');
+  const entries = withoutSkippedEntries(format.entries(mapping), mapping);
+  return new HistoryReader(entries, operations, sink, name === 'jsonl');
 }
 
 /** The components of a CSV history reader. */

@@ -32,6 +32,12 @@ export const WRITE_FUNCTIONS: readonly string[] = [
 /** Functions that replace the value of a register. */
 export const OVERWRITE_FUNCTIONS: readonly string[] = ['write', 'put'];
 
+/** The commands of Redis and of most caches. */
+export const KV_FUNCTION_BY_COMMAND: ReadonlyMap<string, string> = new Map([
+  ['set', 'put'],
+  ['del', 'delete'],
+]);
+
 /** Whether a function takes no argument and returns data. */
 export function isQuery(f: unknown): boolean {
   return typeof f === 'string' && f !== 'acquire' && NULLARY_FUNCTIONS.includes(f);

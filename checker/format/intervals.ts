@@ -72,6 +72,7 @@ export class TimedOperationStore {
   readonly #isShared: boolean;
   #size = 0;
   #failed = 0;
+  #rowsWithoutStart: number[] = [];
   /** Operation i starts at index 2·i and ends at 2·i+1. An unknown end is infinite. */
   readonly #whole = new DoubleColumn();
   readonly #rest = new DoubleColumn();
@@ -103,13 +104,15 @@ export class TimedOperationStore {
     return this.#size;
   }
 
-  add(interval: OperationInterval): void {
+  /** The start is undefined if only the end of an indeterminate operation was recorded. */
+  add(interval: OperationInterval<Timestamp | undefined>): void {
     const { start, end, outcome, process, input, output, common, more, location } = interval;
     const { values } = this;
     const row = this.#size;
+    if (start === undefined) this.#rowsWithoutStart.push(row);
     this.addFastPath({
-      start: start.whole,
-      startRest: start.rest,
+      start: start?.whole ?? Infinity,
+      startRest: start?.rest ?? 0,
       end: end?.whole ?? Infinity,
       endRest: end?.rest ?? 0,
       outcome: OUTCOMES.indexOf(outcome),
@@ -262,7 +265,19 @@ export class TimedOperationStore {
     };
   }
 
+  /** An operation without a start may have taken effect at any time, so it starts with the history. */
+  #fillMissingStarts(): void {
+    if (this.#rowsWithoutStart.length === 0) return;
+    const { whole, rest } = this.earliestStart;
+    for (const row of this.#rowsWithoutStart) {
+      this.#whole.set(2 * row, whole);
+      this.#rest.set(2 * row, rest);
+    }
+    this.#rowsWithoutStart = [];
+  }
+
   #sortEventsByTime(): Int32Array {
+    this.#fillMissingStarts();
     const count = 2 * this.#size;
     const fractions = this.#rest.hasNonZeroValue ? this.#rest.viewLeadingRows(count) : undefined;
     return eventsByTime(this.#whole.viewLeadingRows(count), fractions);
@@ -275,7 +290,8 @@ export class TimedOperationStore {
       const whole = this.#whole.get(2 * row) - this.#whole.get(2 * first);
       if ((whole || this.#rest.get(2 * row) - this.#rest.get(2 * first)) < 0) first = row;
     }
-    return { whole: this.#whole.get(2 * first), rest: this.#rest.get(2 * first) };
+    const whole = this.#whole.get(2 * first);
+    return { whole: whole === Infinity ? 0 : whole, rest: this.#rest.get(2 * first) };
   }
 
   /** Returns a function that gives an event's time in nanoseconds since the first event. */

@@ -1,4 +1,5 @@
 import type { Json } from '../history/history.ts';
+import { isArray, type JsonObject } from '../history/json.ts';
 import type { TimeUnit } from './timestamps.ts';
 import { normalizeName } from './normalize-name.ts';
 
@@ -12,6 +13,10 @@ export interface Mapping {
   readonly functions?: Readonly<Record<string, string>>;
   /** The unit of numeric timestamps. Inferred from the values by default. */
   readonly timeUnit?: TimeUnit;
+  /** The unit of durations that are bare numbers. By default the name of their field gives it. */
+  readonly durationUnit?: TimeUnit;
+  /** Skips the entries in which a field has one of these values. Null stands for a missing value. */
+  readonly skip?: Readonly<Record<string, readonly Json[]>>;
   /** The file's fields that have no meaning for the check, by name or path. */
   readonly ignore?: readonly string[];
   /** The name or path of the array of operations, if the file is one JSON object. */
@@ -40,4 +45,23 @@ export function lookUpMapping(
     /^-?\d+(?:\.\d*)?$/.test(name) ? Number(name) : normalizeName(name);
   const plain = plainOf(theirs);
   return Object.entries(names).find(([name]) => plainOf(name) === plain)?.[1];
+}
+
+/** Looks up a field by name or dotted path, falling back to normalized names. */
+export function getByPath(entry: JsonObject, path: string): Json | undefined {
+  if (Object.hasOwn(entry, path)) return entry[path];
+  let value: Json | undefined = entry;
+  for (const name of path.split('.')) {
+    if (value === null || typeof value !== 'object' || isArray(value)) return undefined;
+    value = getFieldByFuzzyName(value, name);
+    if (value === undefined) return undefined;
+  }
+  return value;
+}
+
+function getFieldByFuzzyName(fields: JsonObject, name: string): Json | undefined {
+  if (Object.hasOwn(fields, name)) return fields[name];
+  const plain = normalizeName(name);
+  const theirs = Object.keys(fields).find((each) => normalizeName(each) === plain);
+  return theirs === undefined ? undefined : fields[theirs];
 }

@@ -16,6 +16,8 @@ import {
   valueForEventType,
 } from './entry-fields.ts';
 import { EntryError, formatValue, type ParsedFileRecord } from './entries.ts';
+import { DurationReader, type OperationBounds } from './durations.ts';
+import { suggestSkipping } from './skipped-entries.ts';
 import { isAcknowledgement } from './event-type-aliases.ts';
 import { FieldNameResolver, type FieldName } from './field-names.ts';
 import { isQuery, NULLARY_FUNCTIONS, CONDITIONAL_FUNCTIONS, READ_FUNCTIONS } from './functions.ts';
@@ -96,7 +98,9 @@ export class OperationInterpreter implements EntryInterpreter {
   readonly counts: ParseAssumptionCounter = new ParseAssumptionCounter();
   readonly ledger: FieldLedger;
   readonly joiner: FieldJoiner;
-  readonly #results: ResultDecoder | undefined;
+  #results: ResultDecoder | undefined;
+  #durations: DurationReader | undefined;
+  #mappingConflict: string | undefined;
   /** Caches `joiner.isActive` for the fast readers. */
   hasFieldsToJoin = false;
   /** Gong's names of the fields that `#recordUsedFields` has passed to the ledger. */
@@ -135,6 +139,7 @@ export class OperationInterpreter implements EntryInterpreter {
     const findings = { hasDetectedPairs: isDetected, hasAmbiguousPairs, keyField };
     return [
       ...this.instants.remarks,
+      ...(this.#durations?.remarks ?? []),
       ...this.counts.describeAssumptions(findings),
       ...this.joiner.remarks,
       ...(this.#results?.remarks ?? []),
@@ -153,6 +158,7 @@ export class OperationInterpreter implements EntryInterpreter {
       ...this.ledger.report,
       writesWithOutput: this.counts.writesWithOutput,
       isTimeUnitAssumed: this.hasTimes && !this.instants.clock.isTold && !isStandard,
+      ...(this.#durations && { durations: this.#durations.usage }),
     };
   }
 
@@ -181,10 +187,11 @@ export class OperationInterpreter implements EntryInterpreter {
     return this.#shape;
   }
 
-  /** Whether a fast reader may take the value field of an entry as it is. */
+  /** Whether a fast reader may take the value and the times of an entry as they are. */
   get hasUnwrappedValues(): boolean {
     const { isIndependent, hasCompletionsOnly } = this.#shape;
-    return !isIndependent && !hasCompletionsOnly;
+    const isRewritten = this.#durations !== undefined || this.#translation.hasTaggedOperations;
+    return !isIndependent && !hasCompletionsOnly && !isRewritten;
   }
 
   /** Whether the file has an `input` or `output` field that may have to be ignored. */
@@ -247,7 +254,21 @@ export class OperationInterpreter implements EntryInterpreter {
     const objects = entries.flatMap(({ value }) => (isObject(value) ? [value] : []));
     this.#translation.inferFields(objects);
     const names = this.#names();
+    const { durationAnchor: anchor } = this.#translation;
+    if (anchor !== undefined) {
+      const timeName = this.#translation.sourceOf(anchor) ?? anchor;
+      const durationName = this.#translation.sourceOf('duration') ?? 'duration';
+      const fields = { anchor, timeName, durationName, units: names?.units };
+      this.#durations = new DurationReader(fields, this.#options, this.instants);
+    }
     if (names === undefined) return;
+    this.#mappingConflict = names.mappingConflict;
+    const { mapping } = this.#options;
+    // Programs that tag their operations also tag their results.
+    if (this.#translation.hasTaggedOperations && mapping?.taggedResults === undefined) {
+      const tagged = { ...mapping, taggedResults: true };
+      this.#results = new ResultDecoder(tagged, () => this.#shape.isIndependent);
+    }
     const { units } = names;
     const { timeUnit: unit, dates } = this.#options;
     const named = objects.map((each) => this.#translation.toCanonicalEntry(each));
@@ -272,7 +293,33 @@ export class OperationInterpreter implements EntryInterpreter {
     if (!isObject(value)) {
       return `${formatValue(value)} is not an operation, expected process, type, f and value`;
     }
-    const translated = this.#translation.translate(value);
+    const unwrapped = this.#mappingConflict ?? this.#translation.unwrap(value);
+    if (typeof unwrapped === 'string') return unwrapped;
+    const translated = this.#translation.translate(unwrapped);
+    const problem = this.#interpretEntry(translated, value, entry, emit);
+    return problem === undefined
+      ? undefined
+      : problem + this.#suggestSkipping(translated.fields, problem);
+  }
+
+  /** An invalid entry without a known function may be no operation at all. */
+  #suggestSkipping({ f }: JsonObject, problem: string): string {
+    const field = this.#translation.sourceOf('f');
+    const isUnknown =
+      f === undefined || (typeof f === 'string' && !this.#translation.isKnownFunction(f));
+    // If the first entry needs a mapping, all entries probably do.
+    const isFirst = this.counts.withKey + this.counts.withoutKey === 0;
+    const needsNames = isFirst && f !== undefined && problem.includes('--mapping');
+    if (field === undefined || !isUnknown || needsNames) return '';
+    return suggestSkipping(field, f);
+  }
+
+  #interpretEntry(
+    translated: TranslatedEntry,
+    value: JsonObject,
+    entry: ParsedFileRecord,
+    emit: ParsedEventCallback,
+  ): string | undefined {
     for (const field of entry.ignored ?? []) translated.dropped.push(field);
     const hasReturned = this.joiner.join(translated);
     const translate = translated.fields;
@@ -360,6 +407,7 @@ export class OperationInterpreter implements EntryInterpreter {
   }
 
   #recordUsedFields({ fields }: TranslatedEntry, isInterval: boolean): void {
+    const anchor = this.#durations?.anchor;
     for (const ours in fields) {
       const theirs = this.#used.has(ours)
         ? undefined
@@ -367,7 +415,8 @@ export class OperationInterpreter implements EntryInterpreter {
       if (theirs === undefined) continue;
       this.#used.add(ours);
       const isUnused =
-        (isInterval ? ours === 'time' : ours === 'start' || ours === 'end') ||
+        (isInterval ? ours === 'time' && anchor !== 'time' : ours === 'start' || ours === 'end') ||
+        (ours === 'duration' && anchor === undefined) ||
         (ours === 'key' && this.#shape.isIndependent);
       if (isUnused) this.ledger.markIgnored(theirs);
       else this.ledger.markUsed(theirs, ours);
@@ -498,17 +547,9 @@ export class OperationInterpreter implements EntryInterpreter {
     if (outcome === undefined || outcome === 'invoke') {
       return `type is ${formatValue(type)}, expected an outcome: ok, fail or info${this.#suggestTypeMapping(type, f)}`;
     }
-    const units = this.hasMixedUnits ? this.#names()?.units : undefined;
-    const from = this.instants.parse(withTimeUnit(start, units?.get('start')));
-    if (from === undefined) return `start is ${formatValue(start)}, expected a number or a date`;
-    // The end time of an indeterminate operation is irrelevant.
-    const to =
-      outcome === 'info' ? undefined : this.instants.parse(withTimeUnit(end, units?.get('end')));
-    if (to === undefined && outcome !== 'info') {
-      return `end is ${formatValue(end)}, expected a number or a date (none where type is info)`;
-    }
-    if (to !== undefined && compareTimestamps(to, from) < 0)
-      return `end is ${formatValue(end)}, before start (${formatValue(start)})`;
+    const bounds =
+      this.#durations?.read(fields, outcome === 'info') ?? this.#parseBounds(fields, outcome);
+    if (typeof bounds === 'string') return bounds;
     const problem = outcome === 'ok' ? this.#checkResult(fields) : undefined;
     if (problem !== undefined) return problem;
     const { value = null, input = null, output = null } = fields;
@@ -527,8 +568,8 @@ export class OperationInterpreter implements EntryInterpreter {
     const requested = withoutKey(input ?? (NULLARY_FUNCTIONS.includes(f) ? null : value));
     const answer = this.#interpretResult(outcome, fields, withoutKey(output ?? value));
     this.intervals.add({
-      start: from,
-      end: to,
+      start: bounds.start,
+      end: bounds.end,
       outcome: answer.type === 'fail' ? 'fail' : outcome,
       process: typeof process === 'string' ? parseProcessName(process) : process,
       input:
@@ -548,10 +589,25 @@ export class OperationInterpreter implements EntryInterpreter {
     return undefined;
   }
 
+  #parseBounds({ start, end }: JsonObject, outcome: EventType): OperationBounds | string {
+    const units = this.hasMixedUnits ? this.#names()?.units : undefined;
+    const from = this.instants.parse(withTimeUnit(start, units?.get('start')));
+    if (from === undefined) return `start is ${formatValue(start)}, expected a number or a date`;
+    // The end time of an indeterminate operation is irrelevant.
+    const to =
+      outcome === 'info' ? undefined : this.instants.parse(withTimeUnit(end, units?.get('end')));
+    if (to === undefined && outcome !== 'info') {
+      return `end is ${formatValue(end)}, expected a number or a date (none where type is info)`;
+    }
+    if (to !== undefined && compareTimestamps(to, from) < 0)
+      return `end is ${formatValue(end)}, before start (${formatValue(start)})`;
+    return { start: from, end: to };
+  }
+
   /** Suggests a mapping for an unrecognized type, whose meaning only the user knows. */
   #suggestTypeMapping(type: Json | undefined, f: string): string {
     if (type === undefined)
-      return `${suggestFieldMapping('type')}; if each entry is a whole operation, name its times with {"fields":{"start":"NAME","end":"NAME"}}`;
+      return `${suggestFieldMapping('type')}; if each entry is a whole operation, name its times with {"fields":{"start":"NAME","end":"NAME"}}, or with duration in place of one of them`;
     if (typeof type !== 'string' || type === 'invoke' || this.#names() === undefined) return '';
     // A read that found nothing is evidence, which `info` would discard.
     const isOk =

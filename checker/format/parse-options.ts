@@ -14,6 +14,8 @@ export interface OperationParseOptions extends ShapeOptions {
   readonly mapping?: Mapping;
   /** The unit of numeric timestamps. Inferred from the values by default. */
   readonly timeUnit?: TimeUnit;
+  /** Which end of an operation the time beside a duration is. By default the start, with a note. */
+  readonly timeIs?: 'start' | 'end';
   /** The order of day and month in ambiguous dates. */
   readonly dates?: DateOrder;
   /** `previous`: a write returns the value that it replaced, so an empty result is kept as null. */

@@ -1,6 +1,7 @@
 import type { Json } from '../history/history.ts';
 import { asObjectOrEmpty, type JsonObject } from '../history/json.ts';
 import { findSemanticField, type FieldName } from './field-names.ts';
+import { withoutCommentLines } from './json/comment-lines.ts';
 import { FIELD_CODE_BY_NAME } from './json/json-fields.ts';
 import { toEvent } from './json/jsonl.ts';
 import { ValueShapeDetector, type ShapeOptions } from './shape.ts';
@@ -44,6 +45,7 @@ export function findIgnoredSemanticField(fields: JsonObject): string | undefined
  * Other tools number their events too, but may name fields differently or record pairs.
  */
 export function isStrictJsonl(head: string, options: ShapeOptions): boolean {
+  if (withoutCommentLines(head) !== head) return false;
   const probe = new ValueShapeDetector(options);
   let isFirst = true;
   let hasClients = false;

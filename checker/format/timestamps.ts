@@ -1,9 +1,9 @@
 import type { Json } from '../history/history.ts';
-import { asStringOrEmpty } from '../history/json.ts';
+import { asObjectOrEmpty, asStringOrEmpty } from '../history/json.ts';
 import { parseDate, type DateOrder } from './dates.ts';
 import { EntryError, formatValue } from './entries.ts';
 
-const NS_PER_TIME_UNIT = { ns: 1, us: 1e3, ms: 1e6, s: 1e9 } as const;
+export const NS_PER_TIME_UNIT = { ns: 1, us: 1e3, ms: 1e6, s: 1e9 } as const;
 export type TimeUnit = keyof typeof NS_PER_TIME_UNIT;
 export const TIME_UNITS: readonly TimeUnit[] = ['ns', 'us', 'ms', 's'];
 const DAY_LENGTH_NS = 86_400e9;
@@ -198,7 +198,7 @@ export class TimestampParser {
   }
 
   #parseAbsoluteTime(value: Json | undefined): RawParsedTime | undefined {
-    if (typeof value !== 'string' && typeof value !== 'number') return undefined;
+    if (typeof value !== 'string' && typeof value !== 'number') return parseSecondsAndNanos(value);
     if (Number.isSafeInteger(value)) return { whole: BigInt(value), rest: 0, isNumber: true };
     const text = String(value).trim();
     const number = parseDecimal(text);
@@ -290,6 +290,59 @@ export function lacksEndTime(start: Json | undefined, end: Json | undefined): bo
 export function withTimeUnit(time: Json | undefined, unit: TimeUnit | undefined): Json | undefined {
   const isScalar = typeof time === 'number' || typeof time === 'string';
   return unit !== undefined && isScalar ? `${time}${unit}` : time;
+}
+
+/** Whether a number lies in the range of current Unix times, in the given unit or in any. */
+export function isUnixTime(number: number, unit: TimeUnit | undefined): boolean {
+  return UNIX_TIME_RANGE_PER_UNIT.some(
+    (each) =>
+      (unit === undefined || NS_PER_TIME_UNIT[unit] === each.unit) &&
+      number >= each.least &&
+      number < 2.1 * each.least,
+  );
+}
+
+/** Parses the length of an operation. `amount` is in nanoseconds, unless the value is a bare number. */
+export function parseLength(
+  value: Json | undefined,
+): { readonly amount: number; readonly isNumber: boolean } | undefined {
+  const text = typeof value === 'number' ? String(value) : asStringOrEmpty(value).trim();
+  const number = parseDecimal(text);
+  const spelled = text.replace(/^(\d+):(\d\d):(\d\d(?:[.,]\d+)?)$/, '$1h$2m$3s');
+  const length =
+    number ??
+    (DURATION_PATTERN.test(spelled) ? parseDuration(spelled) : parseSecondsAndNanos(value));
+  const amount = length === undefined ? Number.NaN : Number(length.whole) + length.rest;
+  return amount >= 0 && amount < Infinity ? { amount, isNumber: number !== undefined } : undefined;
+}
+
+/**
+ * Returns the nanoseconds that the last digit of a valid time or duration stands for.
+ *
+ * @param unitNs - the unit of a bare number
+ */
+export function resolutionOf(value: Json | undefined, unitNs: number): number {
+  if (typeof value !== 'string' && typeof value !== 'number') return 1;
+  const text = String(value).trim();
+  const number = DECIMAL_NUMBER_PATTERN.exec(text);
+  if (number !== null)
+    return unitNs / 10 ** Math.max(0, (number[3] ?? '').length - Number(number[4] ?? 0));
+  if (DURATION_PATTERN.test(text)) {
+    const [, , digits = '', unit = 's'] = [...text.matchAll(DURATION_PART_PATTERN)].at(-1) ?? [];
+    return Number(NS_PER_DURATION_UNIT[unit]) / 10 ** digits.length;
+  }
+  const seconds = /(?:\d:\d\d:\d\d|T\d{6})(?:[.,:](\d+))?/.exec(text);
+  return seconds === null ? 60e9 : 1e9 / 10 ** (seconds[1] ?? '').length;
+}
+
+/** Parses a `Duration` or a `SystemTime` of Rust. */
+function parseSecondsAndNanos(value: Json = null): RawParsedTime | undefined {
+  const members = asObjectOrEmpty(value);
+  const secs = members['secs'] ?? members['secs_since_epoch'];
+  const nanos = members['nanos'] ?? members['nanos_since_epoch'];
+  if (!Number.isSafeInteger(secs) || !Number.isSafeInteger(nanos)) return undefined;
+  const whole = BigInt(secs as number) * NS_PER_SECOND + BigInt(nanos as number);
+  return { whole, rest: 0, isNumber: false };
 }
 
 /** Parses a decimal number with optional fraction and exponent, keeping the integer part exact. */

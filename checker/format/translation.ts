@@ -8,8 +8,8 @@ import {
   CORE_OPERATION_FIELDS,
   type FieldName,
 } from './field-names.ts';
-import { isQuery, NULLARY_FUNCTIONS } from './functions.ts';
-import { createIgnoreTest, lookUpMapping, type Mapping } from './mapping.ts';
+import { isQuery, KV_FUNCTION_BY_COMMAND, NULLARY_FUNCTIONS } from './functions.ts';
+import { createIgnoreTest, getByPath, lookUpMapping, type Mapping } from './mapping.ts';
 import { normalizeName } from './normalize-name.ts';
 import { parseKeyValueTuple } from './shape.ts';
 import { parseBoolean } from './csv/booleans.ts';
@@ -23,6 +23,8 @@ import {
 import { isFieldPopulated, isObject, isTransactionEntry } from './entry-fields.ts';
 import type { DroppedField } from './entries.ts';
 import { inferNestedFields, UnmappedMemberFinder } from './fields/nested.ts';
+import { TaggedOperations } from './fields/tagged-operations.ts';
+import { findDurationAnchor, markAsInterval, type DurationAnchor } from './durations.ts';
 import { isNonEmpty, toSampledColumns } from './fields/sample.ts';
 import { hasStatusBesideResults, mayBeStatus } from './fields/statuses.ts';
 
@@ -36,7 +38,7 @@ const FUNCTION_BY_ALIAS: ReadonlyMap<string, string> = new Map([
 /** The fields that Jepsen's formats have without a mapping. Their `type` states the outcome. */
 const EXACT_FIELD_NAMES: ReadonlySet<string> = new Set(
   CANONICAL_FIELD_NAMES.filter(
-    (name) => !['outcome', 'success', 'failed', 'timedOut'].includes(name),
+    (name) => !['outcome', 'success', 'failed', 'timedOut', 'duration'].includes(name),
   ),
 );
 
@@ -78,6 +80,9 @@ export class EntryNameTranslator {
   /** The `output` that every successful operation has, such as `OK` or 200. */
   #status: Json | undefined;
   #hasStatusBesideResults = false;
+  #tagged: TaggedOperations | undefined;
+  /** Set if each entry has one time and a duration. */
+  durationAnchor: DurationAnchor | undefined;
 
   /**
    * @param source - as `InterpreterOptions.fields`; `renamed` if the entries already have Gong's field names
@@ -106,6 +111,29 @@ export class EntryNameTranslator {
   /** Returns the file's name for a field, or undefined if no entry has had that field. */
   sourceOf(ours: FieldName): string | undefined {
     return this.#found.get(ours) ?? this.#fileNames()?.sourceOf(ours);
+  }
+
+  get hasTaggedOperations(): boolean {
+    return this.#tagged !== undefined;
+  }
+
+  /** Whether the mapping or a model knows a function by this name. */
+  isKnownFunction(theirs: string): boolean {
+    return this.#lookUpFunction(theirs) !== undefined;
+  }
+
+  #lookUpFunction(theirs: string): string | undefined {
+    const name = normalizeName(theirs);
+    return (
+      lookUpMapping(this.#mapping.functions, theirs) ??
+      FUNCTION_BY_ALIAS.get(name) ??
+      KV_FUNCTION_BY_COMMAND.get(name)
+    );
+  }
+
+  /** Returns the entry that `translate` expects, or an error message. */
+  unwrap(entry: JsonObject): JsonObject | string {
+    return this.#tagged?.unwrap(entry) ?? entry;
   }
 
   /** The results that the mapping declares to be failures, such as `timeout` in place of a value. */
@@ -148,6 +176,7 @@ export class EntryNameTranslator {
   /** Infers the meaning of the fields from the first entries of a file. */
   inferFields(entries: readonly JsonObject[]): void {
     this.#inferFieldNames(entries);
+    this.durationAnchor = findDurationAnchor(entries.map((entry) => this.toCanonicalEntry(entry)));
     const named = entries.map((entry) => this.toCanonicalEntry(entry));
     const hasSteps = named.some(({ value }) => isTxnStepList(value));
     if (!this.#isValueFixed && !hasSteps) {
@@ -190,8 +219,35 @@ export class EntryNameTranslator {
 
   #inferFieldNames(entries: readonly JsonObject[]): void {
     if (this.#names === undefined) return;
-    if (this.#mayBeNested) this.#inferNestedPaths(entries, this.#names);
-    this.#names.matchColumnsToFields(toSampledColumns(entries));
+    if (this.#mayBeNested) {
+      this.#tagged = TaggedOperations.detect(entries, this.#mapping, (tag) =>
+        this.#lookUpFunction(tag),
+      );
+      if (this.#tagged === undefined) this.#inferNestedPaths(entries, this.#names);
+      else this.#adoptTaggedPaths(this.#tagged, this.#names);
+    }
+    this.#names.matchColumnsToFields(
+      toSampledColumns(entries.map((entry) => this.#unwrapIfValid(entry))),
+    );
+  }
+
+  /** Unlike the paths of a mapping, these need not occur in the file. */
+  #adoptTaggedPaths({ paths }: TaggedOperations, names: FieldNameResolver): void {
+    const { f: _, ...fields } = this.#mapping.fields ?? {};
+    const { output } = paths;
+    this.#mapping = { ...this.#mapping, fields: { ...fields, ...(output && { output }) } };
+    names.mapFields(paths);
+    this.#addPaths(Object.entries(paths) as [FieldName, string][]);
+  }
+
+  #addPaths(paths: readonly (readonly [FieldName, string])[]): void {
+    this.#paths = [...this.#paths, ...paths];
+    this.#unmapped = new UnmappedMemberFinder(this.#paths.map(([, path]) => path));
+  }
+
+  #unwrapIfValid(entry: JsonObject): JsonObject {
+    const unwrapped = this.unwrap(entry);
+    return typeof unwrapped === 'string' ? entry : unwrapped;
   }
 
   #inferNestedPaths(entries: readonly JsonObject[], names: FieldNameResolver): void {
@@ -210,12 +266,11 @@ export class EntryNameTranslator {
     const fields = Object.fromEntries(paths);
     names.mapFields(fields);
     this.#mapping = { ...this.#mapping, fields: { ...this.#mapping.fields, ...fields } };
-    this.#paths = [...this.#paths, ...paths];
-    this.#unmapped = new UnmappedMemberFinder(this.#paths.map(([, path]) => path));
+    this.#addPaths(paths);
   }
 
   toCanonicalEntry(entry: JsonObject): JsonObject {
-    return this.translate(entry).fields;
+    return this.translate(this.#unwrapIfValid(entry)).fields;
   }
 
   translate(entry: JsonObject): TranslatedEntry {
@@ -226,8 +281,9 @@ export class EntryNameTranslator {
       const value = getByPath(entry, path);
       if (value === undefined) continue;
       fields[ours] = value;
-      this.#found.set(ours, path);
+      this.#found.set(ours, ours === 'f' ? (this.#tagged?.field ?? path) : path);
     }
+    if (this.durationAnchor !== undefined) markAsInterval(fields, this.durationAnchor);
     for (const ours of this.#ignored) this.#dropField(fields, ours, dropped);
     const { f, applied } = fields;
     const isOutcomeStated = this.#translateOutcome(fields);
@@ -259,7 +315,7 @@ export class EntryNameTranslator {
     for (const name in entry) {
       const ours = names === undefined ? this.#matchExactName(name) : names.canonicalName(name);
       const value = entry[name] ?? null;
-      if (ours !== undefined) fields[ours] = value;
+      if (ours !== undefined && name !== this.#tagged?.field) fields[ours] = value;
       else if (name !== 'index') this.#unmapped.collect([name, value], dropped);
     }
     return fields;
@@ -352,23 +408,4 @@ function findConstantOutput(entries: readonly JsonObject[]): Json | undefined {
 
 export function isTupleWithNullValue(value: Json | undefined): boolean {
   return parseKeyValueTuple(value ?? null)?.value === null;
-}
-
-/** Looks up a field by name or dotted path, falling back to normalized names. */
-function getByPath(entry: JsonObject, path: string): Json | undefined {
-  if (Object.hasOwn(entry, path)) return entry[path];
-  let value: Json | undefined = entry;
-  for (const name of path.split('.')) {
-    if (value === null || typeof value !== 'object' || isArray(value)) return undefined;
-    value = getFieldByFuzzyName(value, name);
-    if (value === undefined) return undefined;
-  }
-  return value;
-}
-
-function getFieldByFuzzyName(fields: JsonObject, name: string): Json | undefined {
-  if (Object.hasOwn(fields, name)) return fields[name];
-  const plain = normalizeName(name);
-  const theirs = Object.keys(fields).find((each) => normalizeName(each) === plain);
-  return theirs === undefined ? undefined : fields[theirs];
 }

@@ -103,7 +103,7 @@ test.for<[string, ExperimentEvent['type'], Experiment]>([
   [
     'stale',
     'progress',
-    (control) => runStaleCommand(undefined, { ...staleFlags, readModes: 'all' }, given, control),
+    (control) => runStaleCommand([], { ...staleFlags, readModes: 'all' }, given, control),
   ],
   [
     'sim',

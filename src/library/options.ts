@@ -95,6 +95,7 @@ export interface CheckOptions
       writeResults: 'previous' | 'ignore';
       mapping: string;
       timeUnit: 'ns' | 'us' | 'ms' | 's';
+      timeIs: 'start' | 'end';
       dates: 'day-first' | 'month-first';
       decimal: 'point' | 'comma';
       order: 'lines' | 'time';

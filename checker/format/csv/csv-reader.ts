@@ -26,6 +26,8 @@ import {
   detectTableDecimal,
   type SeparatorAndHeader,
 } from './table-shape.ts';
+import { normalizeName } from '../normalize-name.ts';
+import { SkipRules } from '../skipped-entries.ts';
 import { suggestFieldMapping } from '../entry-fields.ts';
 
 /** The columns that hold JSON values. All others hold names or timestamps. */
@@ -37,7 +39,7 @@ export const JSON_VALUED_FIELDS: readonly FieldName[] = [
   'expected',
   'newValue',
 ];
-const TIME_FIELDS: readonly FieldName[] = ['start', 'end', 'time', 'intended'];
+const TIME_FIELDS: readonly FieldName[] = ['start', 'end', 'duration', 'time', 'intended'];
 /** A row that lacks one of these cells is an error. */
 const REQUIRED_FIELDS: readonly FieldName[] = [
   'process',
@@ -73,12 +75,14 @@ export class CsvReader implements EntryReader {
   /** The start of the file, buffered until it is long enough to find the header. */
   #head = '';
   #table: RowConverter | undefined;
+  readonly #skip: SkipRules;
   /** The column names, available once the header has been read. */
   names: FieldNameResolver;
   readonly spellings: NumberSpellingWatcher = new NumberSpellingWatcher();
 
   constructor(options: CsvOptions = {}) {
     this.#options = options;
+    this.#skip = new SkipRules(options.mapping);
     this.names = new FieldNameResolver(options.mapping);
   }
 
@@ -94,6 +98,7 @@ export class CsvReader implements EntryReader {
       titles > 0 && `skipped rows above the header (${titles})`,
       comments > 0 &&
         `rows that start with # were skipped as comments (${comments}); if they are operations, quote their first cell`,
+      ...this.#skip.remarks,
       ...this.spellings.remarks,
     ].filter((note) => note !== false);
   }
@@ -141,11 +146,36 @@ export class CsvReader implements EntryReader {
     // The header can only be missing here because of an error in an earlier row.
     if (begin < 0) return { entries: [], error: error ?? errorAtLine(1, 'no table found') };
     const data = first.slice(begin + 1);
-    const layout = inferLayout(shape, data, this.names, decimal);
+    const skip = this.#skip;
+    const cellsOf = createCellLookup(shape.header, skip.fields);
+    if ('message' in cellsOf) return { entries: [], error: cellsOf };
+    const kept = data.filter((row) => !skip.matches(cellsOf(row)));
+    const layout = inferLayout(shape, kept, this.names, decimal);
     if ('message' in layout) return { entries: [], error: layout };
-    this.#table = new RowConverter(shape, layout, rows, this.spellings);
+    this.#table = new RowConverter(shape, layout, rows, this.spellings, (row) =>
+      skip.skips(cellsOf(row)),
+    );
     return this.#table.toEntries(data, error);
   }
+}
+
+/** Returns a function that looks up these fields in a row, or an error if one has no column. */
+function createCellLookup(
+  header: CsvRow,
+  fields: readonly string[],
+): ((row: CsvRow) => (field: string) => string | undefined) | InputError {
+  const names = header.cells.map(({ text }) => normalizeName(text));
+  const indexes = new Map(fields.map((field) => [field, names.indexOf(normalizeName(field))]));
+  const missing = fields.find((field) => indexes.get(field) === -1);
+  if (missing !== undefined) return headerError(header, `column ${missing} not found`);
+  return ({ cells }) =>
+    (field) =>
+      parseNameCell(cells[indexes.get(field) ?? -1]?.text ?? '');
+}
+
+function headerError({ line, cells }: CsvRow, problem: string, hint = ''): InputError {
+  const headings = cells.map(({ text }) => text.trim());
+  return errorAtLine(line, `${problem}; the columns are ${headings.join(', ')}${hint}`);
 }
 
 function inferLayout(
@@ -158,12 +188,14 @@ function inferLayout(
   const headings = header.cells.map(({ text }) => text.trim());
   const twice = headings.find((name, i) => name !== '' && headings.indexOf(name) !== i);
   if (twice !== undefined) return errorAtLine(header.line, `duplicate column name ${twice}`);
+  const { mappingConflict } = names;
+  if (mappingConflict !== undefined) return errorAtLine(header.line, mappingConflict);
   const [missing] = names.missingMappedFields;
   if (missing !== undefined || !columns.includes('f')) {
     const problem =
       missing === undefined ? 'no column holds the function (f)' : `column ${missing} not found`;
     const hint = missing === undefined ? suggestFieldMapping('f') : '';
-    return errorAtLine(header.line, `${problem}; the columns are ${headings.join(', ')}${hint}`);
+    return headerError(header, problem, hint);
   }
   const found =
     decimal === undefined ? detectTableDecimal(data, columns, separator) : { sign: decimal };
@@ -183,6 +215,7 @@ class RowConverter {
   readonly layout: TableLayout;
   readonly rows: RowSplitter;
   readonly #header: CsvRow;
+  readonly #isSkippedByMapping: (row: CsvRow) => boolean;
   readonly #spellings: NumberSpellingWatcher;
   /** If every header cell is quoted, quotes do not make surrounding spaces significant. */
   readonly #areAllQuoted: boolean;
@@ -192,7 +225,9 @@ class RowConverter {
     layout: TableLayout,
     rows: RowSplitter,
     spellings: NumberSpellingWatcher,
+    isSkippedByMapping: (row: CsvRow) => boolean,
   ) {
+    this.#isSkippedByMapping = isSkippedByMapping;
     this.#spellings = spellings;
     this.titles = titles;
     this.layout = layout;
@@ -218,7 +253,7 @@ class RowConverter {
     const entries: ParsedFileRecord[] = [];
     for (const row of rows) {
       if (isComment(row) && row.cells.length === this.layout.columns.length) this.commentedRows++;
-      if (isSkippedRow(row) || this.#isHeader(row)) continue;
+      if (isSkippedRow(row) || this.#isHeader(row) || this.#isSkippedByMapping(row)) continue;
       const ignored: DroppedField[] = [];
       const value = this.#rowToEntry(row, ignored);
       if (typeof value === 'string') return { entries, error: errorAtLine(row.line, value) };

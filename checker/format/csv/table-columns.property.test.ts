@@ -165,9 +165,37 @@ test('the CSV fast path matches the general reader on rows with start and end', 
   });
 });
 
+test('the CSV fast path matches the general reader on rows with one time and a duration', () => {
+  compare((random, odd) => {
+    const time = pick(random, ['time', 'start', 'end']);
+    const rows = Array.from({ length: 30 }, (_, i) => {
+      const cells = {
+        process: pick(random, PROCESSES),
+        type: pick(random, ['ok', 'ok', 'fail', 'info']),
+        f: pick(random, FUNCTIONS),
+        value: valueFor(random),
+        [time]: String(1000 + 7 * i),
+        latency: String(Math.floor(random() * 30)),
+      };
+      return injectUnusualCells(random, cells, odd);
+    });
+    return table(random, ['process', 'type', 'f', 'value', time, 'latency'], rows);
+  });
+});
+
 test('the CSV fast path matches the general reader on rows of single events', () => {
   compare((random, odd) => {
-    const optional = ['time', 'key', 'input', 'output', 'applied', 'node', 'servedBy', 'error'];
+    const optional = [
+      'time',
+      'key',
+      'input',
+      'output',
+      'applied',
+      'node',
+      'servedBy',
+      'error',
+      'latency',
+    ];
     const columns = ['process', 'type', 'f', 'value', ...optional.filter(() => random() < 0.6)];
     const pending = new Map<string, Cells>();
     const rows = Array.from({ length: 60 }, (_, i) => {
@@ -192,6 +220,7 @@ test('the CSV fast path matches the general reader on rows of single events', ()
           input: '',
           output: random() < 0.9 ? '' : valueFor(random),
           applied: '',
+          latency: invocation === undefined ? '' : '3',
           servedBy: pick(random, ['n2', '']),
           error: '',
         },

@@ -81,7 +81,7 @@ export function detectTableDecimal(
         return name !== undefined && names.includes(name) ? [text] : [];
       }),
     );
-  const found = detectDecimalSeparator(cellsOf(['start', 'end', 'time']), defaultSign);
+  const found = detectDecimalSeparator(cellsOf(['start', 'end', 'duration', 'time']), defaultSign);
   if ('ambiguous' in found || found.sign !== defaultSign) return found;
   const ofValues = detectDecimalSeparator(cellsOf(['value', 'input', 'output']), defaultSign);
   return 'ambiguous' in ofValues ? found : ofValues;

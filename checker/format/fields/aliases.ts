@@ -12,6 +12,7 @@ export type FieldName =
   | 'time'
   | 'start'
   | 'end'
+  | 'duration'
   | 'input'
   | 'output'
   | 'outcome'
@@ -48,6 +49,7 @@ export const FIELD_ALIASES: Readonly<Record<FieldName, string>> = {
   end:
     'ended endtime endedat endtimestamp finish finished finishtime stop return returned ' +
     'returntime returnedat completed completedat completetime completiontime responsetime',
+  duration: '',
   input: 'in inputvalue written',
   output: 'out outputvalue response reply answer result',
   outcome: '',
@@ -78,6 +80,10 @@ export const FALLBACK_ALIASES = {
   output:
     'outputval readvalue returnvalue returnedvalue resultvalue retval observed actual read got res',
 } as const;
+/** Names of a duration. They apply only to whole operations that lack a start or an end. */
+export const DURATION_FIELD_NAMES: string =
+  'duration latency elapsed elapsedtime took timetaken dur lat rtt opduration oplatency ' +
+  'requestduration requestlatency executiontime exectime querytime';
 /** Names of the outcome in some files, and of the result of a read in others. */
 export const RESULT_FIELD_NAMES = 'state result response reply res';
 /** Outcome fields, accepted with any values: ignoring one would turn failures into successes. */

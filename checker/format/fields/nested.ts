@@ -6,8 +6,25 @@ import { normalizeName } from '../normalize-name.ts';
 import type { DroppedField } from '../entries.ts';
 import { toSampledColumns } from './sample.ts';
 
-const REQUEST_NAMES = ['input', 'in', 'request', 'req', 'op', 'operation', 'cmd', 'command'];
-const RESPONSE_NAMES = ['output', 'out', 'response', 'resp', 'reply', 'result', 'res'];
+export const REQUEST_NAMES: readonly string[] = [
+  'input',
+  'in',
+  'request',
+  'req',
+  'op',
+  'operation',
+  'cmd',
+  'command',
+];
+export const RESPONSE_NAMES: readonly string[] = [
+  'output',
+  'out',
+  'response',
+  'resp',
+  'reply',
+  'result',
+  'res',
+];
 
 /** For each field of an operation, the member of the request or the response that supplies it. */
 type MemberRoles = Readonly<Partial<Record<FieldName, FieldName>>>;

@@ -27,6 +27,14 @@ export interface SuspectFields {
   readonly process?: string;
 }
 
+/** The doubts about operations that have one time and a duration. */
+export interface DurationUsage {
+  /** The field that was read as the start of each operation, although it may be the end. */
+  readonly assumedStart: string | undefined;
+  /** The last digit of the times or the durations. An operation may have lasted this much longer. */
+  readonly roundingNs: number;
+}
+
 /** The usage of a file's fields, and the doubts that it leaves about a verdict. */
 export interface FieldReport extends FieldUsage {
   /** The first conflict. No verdict on the history is reliable if there is one. */
@@ -38,6 +46,7 @@ export interface FieldReport extends FieldUsage {
   readonly writesWithOutput?: ReadonlyMap<string, number>;
   /** Whether the unit of the timestamps is only an assumption. */
   readonly isTimeUnitAssumed?: boolean;
+  readonly durations?: DurationUsage;
 }
 
 /** Combines the reports on the logs of one history. */
@@ -45,6 +54,7 @@ export function mergeFieldReports(reports: readonly FieldReport[]): FieldReport 
   const writesWithOutput = new Map<string, number>();
   for (const [f, count] of reports.flatMap((report) => [...(report.writesWithOutput ?? [])]))
     writesWithOutput.set(f, (writesWithOutput.get(f) ?? 0) + count);
+  const durations = reports.flatMap((report) => report.durations ?? []);
   return {
     used: Object.fromEntries(reports.flatMap(({ used }) => Object.entries(used))),
     ignored: [...new Set(reports.flatMap(({ ignored }) => ignored))],
@@ -52,6 +62,12 @@ export function mergeFieldReports(reports: readonly FieldReport[]): FieldReport 
     suspects: Object.fromEntries(reports.flatMap(({ suspects = {} }) => Object.entries(suspects))),
     writesWithOutput,
     isTimeUnitAssumed: reports.some((report) => report.isTimeUnitAssumed),
+    ...(durations.length > 0 && {
+      durations: {
+        assumedStart: durations.map(({ assumedStart }) => assumedStart).find(Boolean),
+        roundingNs: Math.max(...durations.map(({ roundingNs }) => roundingNs)),
+      },
+    }),
   };
 }
 

@@ -117,7 +117,10 @@ function linesOf(events: readonly HistoryEvent[], style: Style): string {
       .map(({ text }) => text);
     return `{${members.join(`${space},`)}${space}}`;
   });
-  return style.isArray ? `[${lines.join(`${style.space},\n`)}]` : `${lines.join('\n')}\n`;
+  const commented = lines.map((line) =>
+    isOdd() ? `\n${pick(['#', ' //'])} ${line}\n${line}` : line,
+  );
+  return style.isArray ? `[${commented.join(`${style.space},\n`)}]` : `${commented.join('\n')}\n`;
 }
 
 const styles: fc.Arbitrary<Style> = fc.record({

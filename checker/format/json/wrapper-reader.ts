@@ -6,6 +6,7 @@ import { isObject } from '../entry-fields.ts';
 import { FieldNameResolver, type FieldName } from '../field-names.ts';
 import { formatFieldName } from '../fields/usage.ts';
 import type { Mapping } from '../mapping.ts';
+import { CommentLineFilter } from './comment-lines.ts';
 import { parseJson } from './json-value.ts';
 import { LINE_BYTES_MAX } from './jsonl.ts';
 
@@ -33,9 +34,9 @@ interface OpenBracket {
  * array is streamed, and the text before it is replaced by spaces to keep lines and columns.
  */
 export class JsonEntryReader implements EntryReader {
-  readonly remarks: readonly string[] = [];
   readonly ignoredFields: string[] = [];
   readonly #entries = new BracketedEntryReader(parseJson);
+  readonly #comments = new CommentLineFilter();
   readonly #mapping: Mapping;
   #layout: 'undecided' | 'plain' | 'wrapped' = 'undecided';
   /** All text while the layout is undecided, and afterwards the text around the array. */
@@ -53,8 +54,12 @@ export class JsonEntryReader implements EntryReader {
     this.#mapping = mapping;
   }
 
+  get remarks(): readonly string[] {
+    return this.#comments.remarks;
+  }
+
   get isBetween(): boolean {
-    return this.#layout !== 'undecided' && this.#entries.isBetween;
+    return this.#layout !== 'undecided' && !this.#comments.isHolding && this.#entries.isBetween;
   }
 
   skipLine(): void {
@@ -62,6 +67,10 @@ export class JsonEntryReader implements EntryReader {
   }
 
   push(text: string): EntryBatchResult {
+    return this.#pushData(this.#comments.push(text));
+  }
+
+  #pushData(text: string): EntryBatchResult {
     if (this.#layout === 'plain') return this.#entries.push(text);
     const offset = this.#offset;
     const wasUndecided = this.#layout === 'undecided';
@@ -72,7 +81,9 @@ export class JsonEntryReader implements EntryReader {
   }
 
   end(): EntryBatchResult {
-    let head: EntryBatchResult = { entries: [] };
+    // The held text is the start of a line, and so completes no entry.
+    let head = this.#pushData(this.#comments.end());
+    if (head.error !== undefined) return head;
     if (this.#layout === 'undecided') {
       this.#decideLayout();
       head = this.#releaseHead();

@@ -27,6 +27,7 @@ import {
 } from './read.ts';
 import { openHistorySource } from './source.ts';
 import { rejectFieldConflict } from './field-conflict.ts';
+import { unrepeatableInputError } from './time-meaning.ts';
 
 /** The information that is available only after the complete history has been read. */
 export interface EventStreamNotes {
@@ -72,7 +73,11 @@ export async function* streamHistoryEvents(
       : makeForeignDecoder(path, format, options);
     const decode = (chunk: Uint8Array | undefined): readonly HistoryEvent[] => {
       const events = decoder.decode(chunk);
-      rejectFieldConflict(path, decoder.fields);
+      const { fields } = decoder;
+      rejectFieldConflict(path, fields);
+      const field = fields.durations?.assumedStart;
+      if (field !== undefined && reading.mustStateTime === true)
+        throw unrepeatableInputError({ name: path, field });
       return reading.values === 'text'
         ? events.map((event) => ({ ...event, value: plainTexts(event.value) }))
         : events;

@@ -64,8 +64,11 @@ export async function readLogs(
   );
   const common = { reading, hasKeys, functions: [...new Set(functions)] };
   const active = logs.filter(({ history }) => history.events > 0);
-  if (!isByTime || active.length === 0)
-    return { ...common, shape: first.shape, orderByTime: () => first };
+  if (!isByTime || active.length === 0) {
+    const widen = (slackNs: number): LoadedHistory =>
+      slackNs === 0 ? first : orderByTime(first, { slackNs });
+    return { ...common, shape: first.shape, orderByTime: widen };
+  }
   const some = (flag: keyof DetectedValueShape): boolean =>
     logs.some(({ history }) => history.shape?.[flag]);
   // Most isolation levels ignore real time, so transaction logs can be merged without timestamps.

@@ -56,6 +56,8 @@ export interface HistoryReadSettings extends ReadOptions {
   readonly firstStates?: InitialStates | undefined;
   /** With `text`, numbers and booleans are compared as strings, so 7 equals "7". */
   readonly values?: 'text' | undefined;
+  /** Makes a stream of events reject a time beside a duration unless `timeIs` gives its meaning. */
+  readonly mustStateTime?: true;
 }
 
 export interface ReadHistoryOptions {
@@ -164,7 +166,14 @@ export function resolveReadOptions(
   reading: HistoryReadSettings,
 ): { readonly format: FormatName; readonly options: ReadOptions } {
   // Initial states and `values` apply only after reading.
-  const { format: givenFormat, nil, firstStates, values: _values, ...more } = reading;
+  const {
+    format: givenFormat,
+    nil,
+    firstStates,
+    values: _values,
+    mustStateTime: _,
+    ...more
+  } = reading;
   const format = givenFormat ?? resolveFormat(path, head, reading);
   if (format === 'etcd') rejectSingleEtcdClientFile(path);
   if (format === 'plume' && firstStates !== undefined) {

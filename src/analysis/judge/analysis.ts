@@ -1,5 +1,5 @@
 import type { IsolationResult, QueueElements, SetElements } from '../../../checker/index.ts';
-import type { FieldUsage } from '../../../checker/internal.ts';
+import type { FieldReport } from '../../../checker/internal.ts';
 import type { ReadHistoryOptions, HistoryReadSettings } from '../histories/read.ts';
 import type { HistoryCheckMode, IsolationCheckMode } from '../../results/interpretation.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
@@ -45,7 +45,7 @@ interface CommonAnalysisFields {
   /** Notes on how the files were read, and on flags that would change the verdict. */
   readonly remarks: readonly string[];
   /** How the fields of the files were used. Absent for a run with transactions, and if reading stopped. */
-  readonly fields?: FieldUsage | undefined;
+  readonly fields?: FieldReport | undefined;
   /** Set if reading stopped before the end of the files. The verdict is then unknown. */
   readonly stopped?: StopReason;
 }

@@ -50,10 +50,25 @@ export async function analyzeWithChosenCheck(
   request: AnalysisRequest,
 ): Promise<HistoryAnalysisResult> {
   const allowance = new AnalysisBudget(request);
+  await using logs = new HistoryFiles(request, allowance, choice);
+  const analyze = (its: AnalysisRequest): Promise<HistoryAnalysisResult> =>
+    analyzeFiles(logs, choice, its, allowance);
+  const analysis = await analyze(request);
+  if (analysis.fields?.durations === undefined) return analysis;
+  const { resolveDurationDoubts } = await import('./duration-doubts.ts');
+  const isWhole = typeof choice.model === 'string' && WHOLE_HISTORY_CHECKS.has(choice.model);
+  return await resolveDurationDoubts(analysis, request, analyze, !isWhole);
+}
+
+async function analyzeFiles(
+  logs: HistoryFiles,
+  choice: LoadRequest['choice'],
+  request: AnalysisRequest,
+  allowance: AnalysisBudget,
+): Promise<HistoryAnalysisResult> {
   const { paths, clockErrorNs } = request;
   const model = typeof choice.model === 'string' ? choice.model : '';
   const check = WHOLE_HISTORY_CHECKS.get(model);
-  await using logs = new HistoryFiles(request, allowance, choice);
   try {
     if (check !== undefined) {
       const { judgeHistoryFiles } = await import('../checks/whole-history.ts');
@@ -147,19 +162,28 @@ async function analyzeLoadedHistory(
 /**
  * Loads a history like `analyzeHistory`, for callers that measure it without checking it.
  *
- * @returns the operations or, if no built-in model applies, the name of the kind of history
+ * @returns the operations or, if no built-in model applies, the name of the kind of history. If the
+ *   time beside a duration may be the start or the end, `asEnd` has the second reading
  * @throws UserError like `analyzeHistory`; ReadAbortedError
  */
 export async function loadOperations(
   request: HistoryFilesAndOptions,
-): Promise<LoadedOperations | string> {
+): Promise<(LoadedOperations & { readonly asEnd?: LoadedOperations }) | string> {
   const { choice, known } = resolveCheckMode(request);
   if (known?.type === 'isolation') return request.run?.model ?? 'transactions';
   const { model = '' } = choice;
   if (isModulePath(model) || WHOLE_HISTORY_CHECKS.has(model)) return model;
   await using logs = new HistoryFiles(request, new AnalysisBudget(request), choice);
   const loaded = await loadHistory(logs, makeLoadRequest(request, choice));
-  return loaded.type === 'operations' ? loaded : 'transactions';
+  if (loaded.type !== 'operations') return 'transactions';
+  const field = loaded.modelled.history.fields?.durations?.assumedStart;
+  if (field === undefined) return loaded;
+  const { readAgain } = await import('../histories/time-meaning.ts');
+  const other = { ...request, reading: { ...request.reading, timeIs: 'end' } } as const;
+  const asEnd = await readAgain({ name: request.name, field }, () =>
+    loadHistory(logs, makeLoadRequest(other, choice)),
+  );
+  return asEnd.type === 'operations' ? { ...loaded, asEnd } : 'transactions';
 }
 
 function unnamedWorkloadError(history: string, file: string): Error {

@@ -14,8 +14,10 @@ import {
 } from '../../../checker/linearizability.ts';
 import {
   createObjectNamer,
+  KV_FUNCTION_BY_COMMAND,
   SET_READ_MESSAGE,
   strictMultiRegister,
+  suggestSkipping,
   withProcessPerSession,
 } from '../../../checker/internal.ts';
 import { parseLevel, normalizeName } from '../../../checker/startup.ts';
@@ -174,7 +176,7 @@ export function findModel(name: string): Model {
  */
 export function guessModel(
   path: string,
-  { columns }: Pick<LoadedHistory, 'columns'>,
+  { columns, fields }: Pick<LoadedHistory, 'columns' | 'fields'>,
   states?: InitialStates,
 ): Model {
   const functions = new Set(columns.functions);
@@ -206,16 +208,14 @@ export function guessModel(
       (attempted.has('poll') ? 'for a history of the workload kafka, pass --model kafka; ' : '') +
       `to rename the functions to those of one model, pass --mapping FILE with ${suggestRenaming([...attempted])}; ` +
       (isForeign
-        ? 'other kinds of object need a custom model'
+        ? `other kinds of object need a custom model${suggestSkipping(findFunctionField(fields), foreign[0])}`
         : 'check different kinds of object separately'),
   });
 }
 
-/** The commands of Redis and of most caches. */
-const KV_FUNCTION_BY_COMMAND: ReadonlyMap<string, string> = new Map([
-  ['set', 'put'],
-  ['del', 'delete'],
-]);
+function findFunctionField(fields: LoadedHistory['fields']): string {
+  return Object.entries(fields?.used ?? {}).find(([, ours]) => ours === 'f')?.[0] ?? 'f';
+}
 
 /**
  * Returns the renaming under which a history with `set` or `del` has only functions of `kv`.

@@ -56,8 +56,9 @@ export class HistoryFiles implements AsyncDisposable {
     return work();
   };
 
+  /** Opens the files that are not open yet. */
   async open(): Promise<void> {
-    for (const path of this.#paths) {
+    for (const path of this.#paths.slice(this.#inputs.length)) {
       const input = await RewindableHistoryInput.open(path, this.#allowance.excludeWaitTime);
       // After a signal, the caller may have disposed of this object while the file was opening.
       if (this.#isDisposed) await input[Symbol.asyncDispose]();

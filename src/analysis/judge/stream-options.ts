@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { RewindableHistoryInput, isReadOnceInput } from '../histories/input.ts';
 import {
   resolveNilMeaning,
@@ -5,6 +6,8 @@ import {
   type HistoryWithReadSettings,
   readHistoryWithFallback,
 } from '../histories/read.ts';
+import { ambiguousTimeError } from '../histories/time-meaning.ts';
+import { formatDuration } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { loadOperations } from './analyze.ts';
 import { guessModel } from './choose-model.ts';
@@ -30,20 +33,50 @@ export async function resolveStreamOptions(
   readonly notes: readonly string[];
 }> {
   const inferring: HistoryReadSettings = { isIndependent: 'auto', ...given };
-  if (isReadOnceInput(path)) return { reading: inferring, order: given.order, notes: [] };
+  if (isReadOnceInput(path))
+    return { reading: { ...inferring, mustStateTime: true }, order: given.order, notes: [] };
   await using input = await RewindableHistoryInput.open(path);
   const history = await readHistoryWithFallback(input, {
     reading: inferring,
     signal,
   });
   const { reading, isRearranged, columns } = history;
-  const notes = [...reviewSuspectFields(path, history), ...describeWriteResults(path, history)];
+  const notes = [
+    ...reviewSuspectFields(path, history),
+    ...describeWriteResults(path, history),
+    ...(await reviewTimeMeaning(input, history, signal)),
+  ];
   const order = reading.order ?? (isRearranged === true ? 'time' : 'lines');
   if (given.nil !== undefined || resolveNilMeaning(path, input.head, given) !== 'unknown')
     return { reading, order, notes };
   const mayHaveTransactions = input.mayHaveTransactions || columns.functions.includes('txn');
   const isOfElle = mayHaveTransactions && (await readsNilAsAbsent(path, given, signal));
   return { reading: { ...reading, nil: isOfElle ? 'absent' : 'unknown' }, order, notes };
+}
+
+/**
+ * The output cannot express that a time may be the start or the end of its operation.
+ *
+ * @throws UserError GONG-E637 if the order of the events, and so a verdict, depends on that
+ */
+async function reviewTimeMeaning(
+  input: RewindableHistoryInput,
+  { fields, reading, lines, columns }: HistoryWithReadSettings,
+  signal: AbortSignal | undefined,
+): Promise<readonly string[]> {
+  const { assumedStart: field, roundingNs } = fields?.durations ?? {};
+  if (roundingNs === undefined) return [];
+  const slack = roundingNs < 2e3 ? `${Math.ceil(roundingNs / 2)}ns` : `${roundingNs / 2e3}us`;
+  const rounding = `the times or durations are rounded to ${formatDuration(roundingNs)}; check the output with --clock-error ${slack}`;
+  if (field === undefined) return [rounding];
+  const asEnd = await readHistoryWithFallback(input, {
+    reading: { ...reading, timeIs: 'end' },
+    signal,
+  });
+  const orderOf = (its: typeof columns) => [its.invoke, its.return, its.input, its.output, its.f];
+  if (isDeepStrictEqual([lines, orderOf(columns)], [asEnd.lines, orderOf(asEnd.columns)]))
+    return [rounding];
+  throw ambiguousTimeError({ name: input.path, field }, 'the order of the events depends on it');
 }
 
 /** Whether `gong check` takes a nil read in these transactions for an absent key. */

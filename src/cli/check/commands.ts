@@ -200,6 +200,12 @@ export function addInputOptions(command: Command, names: ValidNamesForHelp | und
       ).choices(['ns', 'us', 'ms', 's']),
     )
     .addOption(
+      new Option(
+        '--time-is <point>',
+        'meaning of the time in a log with one time and a duration (default: try both)',
+      ).choices(['start', 'end']),
+    )
+    .addOption(
       new Option('--dates <order>', 'order of day and month in dates such as 1/2/2026').choices([
         'day-first',
         'month-first',

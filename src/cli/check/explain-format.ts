@@ -53,6 +53,22 @@ export const EXAMPLE_MAPPINGS: readonly {
     },
   },
   {
+    what: 'A log with the time of each response and a duration, and with rows that are no operations',
+    entry: 'logged,op,value,wait\n09:20:40.125,write,5,3\n09:20:41.000,summary,,',
+    format: 'csv',
+    mapping: {
+      fields: { end: 'logged', duration: 'wait' },
+      durationUnit: 'ms',
+      skip: { op: ['summary'] },
+    },
+  },
+  {
+    what: "Tagged operations and results, as Rust's serde writes them, with another name for the key",
+    entry: '{"client": 1, "op": {"Fetch": {"id": "x"}}, "result": {"Ok": 5}, "start": 3, "end": 4}',
+    format: 'json',
+    mapping: { fields: { key: 'op.id' }, functions: { Fetch: 'get' } },
+  },
+  {
     what: 'A CSV table of messages with other column names',
     entry: 'client,phase,command,argument\n7,request,write,5',
     format: 'csv',
@@ -108,6 +124,9 @@ function describeFormats(): readonly string[] {
     'outcome, also assumed if the second event is missing). Alternatively, it is one entry ' +
       'with a start and an',
     'end time, and entries may be in any order. The field key selects one of several objects.',
+    'A duration, such as latency_ms, can replace the start or the end. Beside a field such as timestamp,',
+    '--time-is start or --time-is end says which of the two the time is.',
+    'In JSON, an operation may be a tagged variant, and lines that start with # or // are comments.',
     '',
     'If a file uses other names, map them with --mapping FILE. For example:',
     '',

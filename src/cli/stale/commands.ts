@@ -14,7 +14,11 @@ export function addStaleCommand(
   const stale = program
     .command('stale')
     .description('measure read staleness in a recorded history, or compare read modes')
-    .argument('[file]', 'history file or run directory, such as results/latest')
+    .argument(
+      '[files...]',
+      'history file or run directory, such as results/latest; with --merge, the logs of several clients',
+    )
+    .option('--merge', 'merge all files into one history, ordered by timestamp')
     .option('--model <name>', `data model of the history: ${names?.models ?? ''}`)
     .addOption(
       repeatableOption(
@@ -39,11 +43,11 @@ export function addStaleCommand(
         'runs',
     );
   addFlags(stale, listOptionsIn('stale'));
-  stale.action(async (file: string | undefined, flags: StaleFlags) => {
+  stale.action(async (files: string[], flags: StaleFlags) => {
     const { runStaleCommand } = await import('../../experiments/stale/stale.ts');
     setExit(
       await executeExperiment(flags, (control) =>
-        runStaleCommand(file, flags, readGivenOptions(stale), control, perform),
+        runStaleCommand(files, flags, readGivenOptions(stale), control, perform),
       ),
     );
   });

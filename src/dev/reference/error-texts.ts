@@ -405,11 +405,11 @@ export const ERROR_TEXTS: ErrorTexts = {
     'remove the conflicting option, or plant a client bug',
   ],
   E290: [
-    'staleness is defined only for registers, and the workload or history has another model',
+    'staleness is defined only for registers and recorded sets, and the workload or history has another model',
     'use the workload register, kv or staleness, or check the history with gong check',
   ],
   E291: [
-    'gong stale needs either a history or --read-modes, but not both',
+    'gong stale needs either one history or --read-modes, but not both',
     'run gong stale results/latest, or gong stale --read-modes all',
   ],
   E292: [
@@ -717,6 +717,10 @@ export const ERROR_TEXTS: ErrorTexts = {
   E636: [
     'a violation rests only on results that look like markers of an absent key, or like tagged results',
     'pass one of the two mappings that the message shows',
+  ],
+  E637: [
+    'the result depends on whether the time beside a duration is the start or the end of an operation',
+    'pass --time-is start or --time-is end',
   ],
   E680: ['Gong cannot isolate the copy of a Compose stack from the host'],
   E760: [

@@ -6,7 +6,15 @@ import { readTextFile } from '../../results/text-file.ts';
 import { errorMessage } from '../../lib/text.ts';
 
 const MAPPING_SECTION_NAMES = ['fields', 'types', 'functions'];
-const OTHER_PROPERTY_NAMES = ['timeUnit', 'ignore', 'operations', 'absentValues', 'taggedResults'];
+const OTHER_PROPERTY_NAMES = [
+  'timeUnit',
+  'durationUnit',
+  'skip',
+  'ignore',
+  'operations',
+  'absentValues',
+  'taggedResults',
+];
 const MAPPABLE_FIELD_NAMES = [
   'process',
   'type',
@@ -16,6 +24,7 @@ const MAPPABLE_FIELD_NAMES = [
   'time',
   'start',
   'end',
+  'duration',
   'input',
   'output',
   'outcome',
@@ -53,7 +62,9 @@ export function readMapping(file: string): Mapping {
     for (const member of requireObjectMembers(body, 'the mapping')) {
       const name = jsonMemberName(member);
       const { value } = member;
-      if (name === 'timeUnit') mapping[name] = parseTimeUnit(value);
+      if (name === 'timeUnit' || name === 'durationUnit')
+        mapping[name] = parseTimeUnit(name, value);
+      else if (name === 'skip') mapping[name] = parseSkipRules(value);
       else if (name === 'operations') mapping[name] = requireString(value, '"operations"');
       else if (name === 'ignore') mapping[name] = parseIgnoredFields(value);
       else if (name === 'absentValues') mapping[name] = parseAbsentValues(value);
@@ -102,6 +113,21 @@ function parseIgnoredFields(value: ValueNode): readonly string[] {
   return value.elements.map((element) => requireString(element.value, 'an ignored field'));
 }
 
+function parseSkipRules(rules: ValueNode): Record<string, unknown> {
+  return Object.fromEntries(
+    requireObjectMembers(rules, '"skip"').map((member) => {
+      const { value } = member;
+      const values = value.type === 'Array' ? value.elements.map((one) => one.value) : [value];
+      if (values.length === 0 || values.some(({ type }) => type === 'Array' || type === 'Object'))
+        throw new FileErrorWithPosition(
+          value.loc.start,
+          '"skip" must list the values of each field, as in {"op": ["summary"]}',
+        );
+      return [jsonMemberName(member), values.map((one) => evaluate(one))];
+    }),
+  );
+}
+
 function parseAbsentValues(value: ValueNode): unknown {
   if (value.type === 'Array') return evaluate(value);
   throw new FileErrorWithPosition(
@@ -120,12 +146,12 @@ function requireString(node: ValueNode, what: string): string {
   throw new FileErrorWithPosition(node.loc.start, `${what} must be a string`);
 }
 
-function parseTimeUnit(value: ValueNode): string {
+function parseTimeUnit(name: string, value: ValueNode): string {
   const unit = value.type === 'String' ? value.value : undefined;
   if (unit !== undefined && TIME_UNITS.some((known) => known === unit)) return unit;
   throw new FileErrorWithPosition(
     value.loc.start,
-    `"timeUnit" must be one of ${TIME_UNITS.join(', ')}`,
+    `"${name}" must be one of ${TIME_UNITS.join(', ')}`,
   );
 }
 

@@ -18,6 +18,7 @@ export interface HistoryReadFlags {
   readonly independent?: boolean;
   readonly mapping?: string;
   readonly timeUnit?: TimeUnit;
+  readonly timeIs?: 'start' | 'end';
   readonly dates?: DateOrder;
   readonly decimal?: 'point' | 'comma';
   readonly order?: EventOrder;
@@ -27,7 +28,7 @@ export interface HistoryReadFlags {
 /** @throws UserError (`usage`) GONG-E261, GONG-E262, GONG-E263 */
 export async function parseReadFlags(flags: HistoryReadFlags): Promise<HistoryReadSettings> {
   const { format, nil, initial = [], total, values, independent, mapping } = flags;
-  const { timeUnit, dates, decimal, order, writeResults } = flags;
+  const { timeUnit, timeIs, dates, decimal, order, writeResults } = flags;
   const initialStates = [initial, total === undefined ? [] : parseTotalFlag(total)].flat();
   // The initial state must be comparable with the values of the history.
   const normalize =
@@ -39,6 +40,7 @@ export async function parseReadFlags(flags: HistoryReadFlags): Promise<HistoryRe
     ...(values && { values }),
     ...(independent !== undefined && { isIndependent: independent }),
     ...(timeUnit && { timeUnit }),
+    ...(timeIs && { timeIs }),
     ...(dates && { dates }),
     ...(decimal && { decimal: decimal === 'comma' ? ',' : '.' }),
     ...(order && { order }),

@@ -1,5 +1,5 @@
-import { existsSync, realpathSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { realpathSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { evaluateStaleness } from '../../analysis/thresholds/threshold-result.ts';
 import { parseThreshold, STALENESS_STATISTICS } from '../../analysis/thresholds/threshold.ts';
 import { writeStaleCsv } from '../../report/stale-csv.ts';
@@ -9,24 +9,16 @@ import { describePlantedBug } from '../../results/planted-bug.ts';
 import { findUnrefutedConsistency } from '../../analysis/staleness/unrefuted-consistency.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
-import { type HistoryReadFlags, parseReadFlags } from '../history/read-flags.ts';
+import type { HistoryReadFlags } from '../history/read-flags.ts';
 import { formatFieldUsage, toFieldsJson } from '../history/field-usage.ts';
-import { collectReadingNotes, requireTimeUnit } from './reading-notes.ts';
-import type { LoadedOperations } from '../../analysis/judge/load-operations.ts';
+import { measureHistoryFile } from './measure-history.ts';
+import { collectReadingNotes } from './reading-notes.ts';
 import { formatTable } from '../../report/text/table.ts';
 import { EXIT, worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { RunFlags } from '../run/options.ts';
 import { toMeasuredHistory } from './stored.ts';
 import type { PerformRunFunction } from '../run/run.ts';
-import { loadOperations } from '../../analysis/judge/analyze.ts';
-import type { UserError } from '../../lib/user-error.ts';
-import type { Manifest } from '../../results/manifest.ts';
-import { readRunContext } from '../../analysis/staleness/files/run-staleness.ts';
-import {
-  findRegisterModel,
-  reportStaleness,
-} from '../../analysis/staleness/files/report-staleness.ts';
 import { isStalenessMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
 import { listWorkloadDirectories } from '../../results/workloads.ts';
 import { locateHistory } from '../history/locate.ts';
@@ -40,19 +32,12 @@ import {
 } from '../control.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
 
-interface HistoryStalenessResult {
-  readonly staleness: StalenessReport;
-  /** Undefined unless the history belongs to a run. */
-  readonly manifest: Manifest | undefined;
-  /** The run directory. Undefined for a plain history file or an archive. */
-  readonly directory: string | undefined;
-  readonly loaded: LoadedOperations;
-}
-
 /** The parsed options of `gong stale`, including those inherited from `gong run`. */
 export interface StaleFlags extends HistoryReadFlags, Omit<RunFlags, 'values' | 'readMode'> {
   readonly model?: string;
   readonly csv?: string;
+  /** Treats all files as logs of one history. */
+  readonly merge?: boolean;
   /** Comma-separated read modes, or `all`. */
   readonly readModes?: string;
 }
@@ -67,17 +52,18 @@ const JSON_LISTED_READS_MAX = 100;
  *   be measured, and never 1, because only `gong check` reports violations
  */
 export async function runStaleCommand(
-  file: string | undefined,
+  files: readonly string[],
   flags: StaleFlags,
   given: GivenOptions,
   control: ExperimentControl,
   perform?: PerformRunFunction,
 ): Promise<ExperimentResult> {
   const { readModes } = flags;
+  const file = files.length === 0 ? undefined : files.join(' + ');
   if (file !== undefined && readModes === undefined)
     return (
       (await reportWorkloadsStaleness(file, flags, control)) ??
-      reportFileStaleness(file, flags, control)
+      reportFileStaleness(files, flags, control)
     );
   if (file === undefined && readModes !== undefined) {
     const { compareReadModes } = await import('./read-modes.ts');
@@ -106,7 +92,7 @@ async function reportWorkloadsStaleness(
   for (const { directory } of listWorkloadDirectories(file) ?? []) {
     const { manifest } = await locateHistory(directory, flags);
     if (manifest !== undefined && isStalenessMeasurable(manifest))
-      results.push(await reportFileStaleness(directory, flags, withoutResults(control)));
+      results.push(await reportFileStaleness([directory], flags, withoutResults(control)));
     else sendNote(control, `${directory}: the staleness of this workload cannot be measured\n`);
   }
   if (results.length === 0) return undefined;
@@ -116,12 +102,13 @@ async function reportWorkloadsStaleness(
 }
 
 async function reportFileStaleness(
-  file: string,
+  files: readonly string[],
   flags: StaleFlags,
   control: ExperimentControl,
 ): Promise<ExperimentResult> {
+  const file = files.join(' + ');
   const judge = parseStalenessThresholds(flags.threshold);
-  const { staleness, manifest, directory, loaded } = await measureHistoryFile(file, flags);
+  const { staleness, manifest, directory, loaded } = await measureHistoryFile(files, flags, judge);
   const thresholds = judge(staleness);
   const notes = collectReadingNotes(loaded, thresholds);
   const { fields } = loaded.modelled.history;
@@ -160,7 +147,7 @@ async function reportFileStaleness(
   // The link `results/latest` will point at another run later.
   const run = directory === undefined ? undefined : realpathSync(directory);
   const history = toMeasuredHistory(staleness, run ?? null);
-  const subject = basename(run ?? file);
+  const subject = run === undefined ? files.map((one) => basename(one)).join('+') : basename(run);
   const { saveStaleReport } = await import('./save.ts');
   await saveStaleReport(
     control,
@@ -238,40 +225,4 @@ function formatNoMeasuredReadsError(file: string): string {
     'value was written more than once\n  fix   measure a history in which every write has a ' +
     'unique value\n'
   );
-}
-
-/**
- * Loads a history file or run directory and measures the staleness of its reads.
- *
- * @throws UserError (`usage`) as `gong check` does; GONG-E290 if the model is not a register
- */
-async function measureHistoryFile(
-  file: string,
-  flags: StaleFlags,
-): Promise<HistoryStalenessResult> {
-  const options = { model: flags.model, reading: await parseReadFlags(flags) };
-  const { path, manifestPath, manifest, run } = await locateHistory(file, options);
-  const directory =
-    manifestPath !== undefined && existsSync(manifestPath) ? dirname(manifestPath) : undefined;
-  // `gong stale` has no --budget option.
-  const limits = { budgetNs: Infinity, memoryBytesMax: Infinity };
-  const loaded = await loadOperations({ ...options, ...limits, name: path, paths: [path], run });
-  if (typeof loaded === 'string') throw notMeasurableError(file, loaded);
-  requireTimeUnit(loaded, flags.threshold);
-  const { history, model: checked } = loaded.modelled;
-  const model = findRegisterModel(checked);
-  if (model === undefined) throw notMeasurableError(file, checked.name);
-  const context = await readRunContext(directory && join(directory, 'cluster.jsonl'), manifest);
-  const { firstStates } = options.reading;
-  const staleness = reportStaleness(history, model, { ...context, firstStates });
-  return { staleness, manifest, directory, loaded };
-}
-
-function notMeasurableError(file: string, model: string): UserError {
-  return usageError({
-    code: 'GONG-E290',
-    what: `cannot measure read staleness in ${file}`,
-    why: `staleness is defined only for registers, and the history uses the model ${model}`,
-    fix: 'use the register, kv or staleness workload, or check this history with gong check',
-  });
 }

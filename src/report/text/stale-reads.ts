@@ -89,7 +89,9 @@ export function formatStalenessReport(
         ? describeWeakGuarantees(report)
         : []),
     ],
-    worst: worst.slice(0, WORST_READS_SHOWN_MAX).map(describeStaleRead),
+    worst: worst
+      .slice(0, WORST_READS_SHOWN_MAX)
+      .map((read) => describeStaleRead(read, report.model)),
   };
 }
 
@@ -235,7 +237,7 @@ function describeUnrefutedGuarantees(report: StalenessReport): string {
     : `the history is still consistent with ${guarantees.map((each) => GUARANTEE_NAMES[each]).join(', ')}`;
 }
 
-function describeStaleRead(read: ReportedStaleRead): string {
+function describeStaleRead(read: ReportedStaleRead, model: string): string {
   const { line, key, process, atNs, node, role, term, faults, value, newerValue } = read;
   const state = [role, term === null ? null : `term ${term}`].filter((word) => word !== null);
   const where =
@@ -244,7 +246,7 @@ function describeStaleRead(read: ReportedStaleRead): string {
   const during = faults.length === 0 ? '' : `, during ${faults.join(', ')}`;
   return (
     `line ${line}: read${key === null ? '' : ` of ${truncate(key, 40)}`} by process ${process}${where}` +
-    `${atNs === null ? '' : ` at ${formatTimeSinceStart(atNs)}`} returned ${formatValue(value)}, overwritten by ${formatValue(newerValue)}: ` +
+    `${atNs === null ? '' : ` at ${formatTimeSinceStart(atNs)}`} returned ${formatValue(value)}, ${model === 'set' ? 'without' : 'overwritten by'} ${formatValue(newerValue)}: ` +
     `${late}${plural(read.versionsBehind, 'version')} behind${during}`
   );
 }

@@ -21,6 +21,7 @@ import {
   type StalenessReport,
 } from '../report.ts';
 import { servingNodeOf, buildStaleCurves, buildStaleRows } from '../rows.ts';
+import { createSetMeasurement } from '../sets/measure.ts';
 import { findMissingWrites } from './missing-writes.ts';
 
 export interface StalenessReportOptions {
@@ -52,7 +53,7 @@ export function findRegisterModel(model: Model): Model | undefined {
 /**
  * Measures the staleness of a history and annotates each stale read with its node and faults.
  *
- * @param model - from `findRegisterModel`; all operations must be well formed for it
+ * @param model - from `findRegisterModel`, or the model `set`; all operations must be well formed for it
  */
 export function reportStaleness(
   history: LoadedHistory,
@@ -68,7 +69,8 @@ export function reportStaleness(
     .subarray(0, columns.size)
     .findIndex((ns) => ns >= auditStartNs);
   const measured = firstOfAudit < 0 ? columns : sliceColumns(columns, 0, firstOfAudit);
-  const found = measureStaleness(measured, model, {
+  const measure = model.structure === 'set' ? createSetMeasurement(finalReadsNs) : measureStaleness;
+  const found = measure(measured, model, {
     initialOf: (key) => initialValueOfKey(model, key, firstStates),
     isLinearizable: makeLinearizabilityCheck(model, firstStates),
     findMissing: (register) => findMissingWrites(register, model, finalReadsNs),

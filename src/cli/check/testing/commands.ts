@@ -15,15 +15,19 @@ export type Flags = Partial<Omit<CheckFlags, 'mapping'>> & {
   readonly to?: string;
 };
 
-/** Runs a command on a history, and returns its exit code followed by its output. */
+/** Runs a command on a history or several logs, and returns its exit code followed by its output. */
 export async function run(
   command: 'check' | 'stale' | 'convert',
-  text: string,
+  text: string | readonly string[],
   { mapping, ...more }: Flags = {},
 ): Promise<string> {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'gong-'));
-  const [file, mappingFile] = [join(folder.path, 'history'), join(folder.path, 'names.json')];
-  writeFileSync(file, text);
+  const mappingFile = join(folder.path, 'names.json');
+  const files = [text].flat().map((content, i) => {
+    const file = join(folder.path, i === 0 ? 'history' : `history-${i + 1}`);
+    writeFileSync(file, content);
+    return file;
+  });
   writeFileSync(mappingFile, JSON.stringify(mapping ?? {}));
   const flags = { ...more, ...(mapping && { mapping: mappingFile }) };
   let output = '';
@@ -32,12 +36,12 @@ export async function run(
   using _stderr = vi.spyOn(process.stderr, 'write').mockImplementation(capture);
   const defaults = { budget: '5m,16GiB', engine: 'auto', explainBudget: '5s', verify: true };
   const commands = {
-    check: () => runCheckCommand([file], { ...defaults, ...flags }),
+    check: () => runCheckCommand(files, { ...defaults, ...flags }),
     stale: () =>
       executeExperiment(flags, (control) =>
-        runStaleCommand(file, { threshold: [], html: false, ...flags } as StaleFlags, {}, control),
+        runStaleCommand(files, { threshold: [], html: false, ...flags } as StaleFlags, {}, control),
       ),
-    convert: () => runConvertCommand([file], { output: join(folder.path, 'out'), ...flags }),
+    convert: () => runConvertCommand(files, { output: join(folder.path, 'out'), ...flags }),
   };
   try {
     return `${await commands[command]()} ${output}`;
