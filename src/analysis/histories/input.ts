@@ -138,8 +138,11 @@ export function isReadOnceInput(path: string): boolean {
   }
 }
 
+/** A pipe was too long to buffer for a second pass. */
+export class CannotRewindError extends UserError {}
+
 function cannotRewindError(path: string): UserError {
-  return new UserError({
+  return new CannotRewindError({
     kind: 'usage',
     code: 'GONG-E415',
     what: `cannot read the pipe ${path} a second time`,

@@ -2,7 +2,8 @@
 // which, a command reports only what holds in both readings.
 import { formatFieldName } from '../../../checker/startup.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { UserError } from '../../lib/user-error.ts';
+import type { UserError } from '../../lib/user-error.ts';
+import { CannotRewindError } from './input.ts';
 
 /** The history, and its field with the time. */
 export interface AmbiguousTime {
@@ -32,7 +33,7 @@ export async function readAgain<T>(time: AmbiguousTime, read: () => Promise<T>):
   try {
     return await read();
   } catch (error) {
-    const isPipe = error instanceof UserError && error.code === 'GONG-E415';
+    const isPipe = error instanceof CannotRewindError;
     throw isPipe ? unrepeatableInputError(time) : error;
   }
 }

@@ -8,6 +8,7 @@ import {
   type Json,
   type Model,
 } from '../../../../checker/linearizability.ts';
+import { wereRepeated } from '../../anomalies/convergence.ts';
 import type { ClusterTimeline } from '../../anomalies/diagnosis/cluster-timeline.ts';
 import type { InitialState, InitialStates, LoadedHistory } from '../../histories/read.ts';
 import { findFaultWindows, findOverlappingFaults } from '../../judge/faults.ts';
@@ -69,7 +70,10 @@ export function reportStaleness(
     .subarray(0, columns.size)
     .findIndex((ns) => ns >= auditStartNs);
   const measured = firstOfAudit < 0 ? columns : sliceColumns(columns, 0, firstOfAudit);
-  const measure = model.structure === 'set' ? createSetMeasurement(finalReadsNs) : measureStaleness;
+  const measure =
+    model.structure === 'set'
+      ? createSetMeasurement({ startNs: finalReadsNs, wereRepeated })
+      : measureStaleness;
   const found = measure(measured, model, {
     initialOf: (key) => initialValueOfKey(model, key, firstStates),
     isLinearizable: makeLinearizabilityCheck(model, firstStates),

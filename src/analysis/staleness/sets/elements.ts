@@ -1,7 +1,6 @@
 // Numbers the elements of one set in the order in which the history confirms them.
 import type { Json, Operation, Table } from '../../../../checker/index.ts';
 import { asArrayOrEmpty, canonicalJson, lowerBound } from '../../../../checker/internal.ts';
-import { wereRepeated } from '../../anomalies/convergence.ts';
 import type { CorruptRead, MissingWrites } from '../measure.ts';
 
 export interface SetElement {
@@ -30,23 +29,29 @@ export interface IndexedSet {
   readonly missing: MissingWrites | undefined;
 }
 
+export interface FinalReads {
+  /** Infinity if the history has no final reads. */
+  readonly startNs: number;
+  /** Whether the run repeated these reads often enough to rule out staleness. */
+  readonly wereRepeated: (reads: readonly Operation[]) => boolean;
+}
+
 interface SetContext {
   /** Undefined if the initial elements are unknown. */
   readonly initial: Json | undefined;
   /** The failed operations of the set. */
   readonly failed: Table | undefined;
-  readonly finalReadsNs: number;
+  readonly finalReads: FinalReads;
 }
 
 export function indexSet(table: Table, context: SetContext): IndexedSet {
+  const { startNs, wereRepeated } = context.finalReads;
   const operations = table.operations();
   const { confirmed, names, corrupt } = confirmElements(table, operations, context);
   const measured = operations.flatMap((operation, row) =>
     operation.f === 'read' && names[row] !== undefined ? [{ row, operation }] : [],
   );
-  const finalReads = measured.filter(
-    ({ operation }) => operation.invokeTime >= context.finalReadsNs,
-  );
+  const finalReads = measured.filter(({ operation }) => operation.invokeTime >= startNs);
   const kept = new Set(finalReads.flatMap(({ row }) => names[row] ?? []));
   const [first, last] = [finalReads[0]?.operation, finalReads.at(-1)?.operation];
   const gone = [...confirmed].filter(

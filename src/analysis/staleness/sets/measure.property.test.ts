@@ -81,7 +81,10 @@ test('the staleness and the session guarantees of sets equal their definitions',
           .length,
       });
 
-      const found = createSetMeasurement(Infinity)(columnsOf(operations), SET);
+      const found = createSetMeasurement({ startNs: Infinity, wereRepeated: () => false })(
+        columnsOf(operations),
+        SET,
+      );
       expect(found.stale.map((one) => [one.read.id, one.lateNs, one.versionsBehind])).toEqual(
         stale,
       );
@@ -110,7 +113,10 @@ test('an element that the repeated final reads lack is lost, and makes no read s
       { type: 'ok', process: 0, f, value } as const,
     ]),
   );
-  const found = createSetMeasurement(40)(columnsOf(operations), SET);
+  const found = createSetMeasurement({ startNs: 40, wereRepeated: () => true })(
+    columnsOf(operations),
+    SET,
+  );
   expect(found).toMatchObject({
     stale: [],
     k: { value: null },

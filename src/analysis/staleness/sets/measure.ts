@@ -24,26 +24,22 @@ import {
   type StalenessMeasurements,
   type StaleRead,
 } from '../measure.ts';
-import { countMissingElements, indexSet, type IndexedSet } from './elements.ts';
+import { countMissingElements, indexSet, type FinalReads, type IndexedSet } from './elements.ts';
 import { checkSetSessions } from './sessions.ts';
 
-/**
- * Returns a function like `measureStaleness` for histories of the model `set`.
- *
- * @param finalReadsNs - the start of the final reads; Infinity if the history has none
- */
-export function createSetMeasurement(finalReadsNs: number): typeof measureStaleness {
-  return (history, _model, options) => measureSets(history, finalReadsNs, options);
+/** Returns a function like `measureStaleness` for histories of the model `set`. */
+export function createSetMeasurement(finalReads: FinalReads): typeof measureStaleness {
+  return (history, _model, options) => measureSets(history, finalReads, options);
 }
 
 function measureSets(
   history: Columns,
-  finalReadsNs: number,
+  finalReads: FinalReads,
   { initialOf = () => [], isLinearizable = () => undefined }: MeasureOptions = {},
 ): StalenessMeasurements {
   const failed = new Map(splitByKey(history.refused).map((table) => [table.key, table]));
   const sets = splitByKey(history).map((table) =>
-    indexSet(table, { initial: initialOf(table.key), failed: failed.get(table.key), finalReadsNs }),
+    indexSet(table, { initial: initialOf(table.key), failed: failed.get(table.key), finalReads }),
   );
   const { columns, origins } = toRegisters(sets, history);
   const found = measureStaleness(columns, defined(MODELS.get('cas-register'), 'no register model'));
