@@ -76,7 +76,10 @@ export interface CompareOptions
 export interface StaleOptions
   extends
     TableOptions<NamesIn<'stale'>>,
-    Pick<CheckOptions, 'model' | 'merge' | 'format' | 'nil' | 'initial' | 'mapping' | 'timeUnit'>,
+    Pick<
+      CheckOptions,
+      'model' | 'merge' | 'format' | 'nil' | 'initial' | 'mapping' | 'timeUnit' | 'timeIs'
+    >,
     CallControl,
     Optional<{
       /** A history or a run directory, or with `merge` several logs, instead of a probe. */
@@ -107,6 +110,7 @@ export interface CheckOptions
       writeResults: 'previous' | 'ignore';
       mapping: string;
       timeUnit: 'ns' | 'us' | 'ms' | 's';
+      timeIs: 'start' | 'end';
       dates: 'day-first' | 'month-first';
       decimal: 'point' | 'comma';
       order: 'lines' | 'time';

@@ -1,5 +1,5 @@
 import type { Columns } from '../../../checker/index.ts';
-import { READ_KIND } from './effects.ts';
+import { type EncodedRegisterOperations, READ_KIND } from './effects.ts';
 import { READ_GUARANTEES, type ReadGuarantee } from './guarantees.ts';
 import type { RegisterAnalysis } from './register.ts';
 
@@ -13,8 +13,13 @@ export class GuaranteeExposure {
   /** The nodes that served a read after a write of its session, or after its read of another node. */
   readonly #exposed = { readYourWrites: new Set<number>(), monotonicReads: new Set<number>() };
 
-  addRegister({ effects: { table, kind }, predecessors, late }: RegisterAnalysis): void {
-    for (const { row } of late) this.#staleNodes.add(serverOf(table.columns, row));
+  /** @param staleRows - the stale reads of the key */
+  addKey(
+    { table, kind }: Pick<EncodedRegisterOperations, 'table' | 'kind'>,
+    predecessors: RegisterAnalysis['predecessors'],
+    staleRows: Iterable<number>,
+  ): void {
+    for (const row of staleRows) this.#staleNodes.add(serverOf(table.columns, row));
     const { readYourWrites: writes, monotonicReads: reads } = predecessors;
     for (let row = 0; row < table.size; row++) {
       if (kind[row] !== READ_KIND) continue;

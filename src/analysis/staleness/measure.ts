@@ -114,7 +114,11 @@ export function measureStaleness(
       if (gone !== undefined) missing.push(gone);
       const late = register.late.filter(({ row }) => gone?.readRows.has(row) !== true);
       reads.addRegisterReads({ ...register, late });
-      exposure.addRegister({ ...register, late });
+      exposure.addKey(
+        effects,
+        register.predecessors,
+        late.values().map(({ row }) => row),
+      );
       // A lost write has no time to visibility.
       if (gone?.isConclusive !== true) visibility.addRegister(register);
       for (const ageNs of findConflictingReads(register)) conflictAgesNs.push(ageNs);

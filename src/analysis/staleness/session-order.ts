@@ -49,7 +49,7 @@ export function assignSessionIds({ size, columns }: Table): Int32Array {
  * @param source - `READ_KIND` or `WRITE_KIND`
  */
 export function findPredecessors(
-  { table, kind }: EncodedRegisterOperations,
+  { table, kind }: Pick<EncodedRegisterOperations, 'table' | 'kind'>,
   sessions: Int32Array,
   source: number,
 ): SessionPredecessors {

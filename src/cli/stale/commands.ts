@@ -15,9 +15,10 @@ export function addStaleCommand(
     .command('stale')
     .description('measure how stale the reads of a store or of a recorded history are')
     .argument(
-      '[file]',
-      'history file or run directory, such as results/latest; without it, probe the store of --target',
+      '[files...]',
+      'history file or run directory, such as results/latest; with --merge, the logs of several clients; without a file, Gong probes the store of --target',
     )
+    .option('--merge', 'merge all files into one history, ordered by timestamp')
     .option('--model <name>', `data model of the history: ${names?.models ?? ''}`)
     .addOption(
       repeatableOption(
@@ -41,11 +42,11 @@ export function addStaleCommand(
         'them; the options of gong run below apply to these runs and to a probe',
     );
   addFlags(stale, listOptionsIn('stale'));
-  stale.action(async (file: string | undefined, flags: StaleFlags) => {
+  stale.action(async (files: string[], flags: StaleFlags) => {
     const { runStaleCommand } = await import('../../experiments/stale/stale.ts');
     setExit(
       await executeExperiment(flags, (control) =>
-        runStaleCommand(file, flags, readGivenOptions(stale), control, perform),
+        runStaleCommand(files, flags, readGivenOptions(stale), control, perform),
       ),
     );
   });

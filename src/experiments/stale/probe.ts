@@ -85,7 +85,7 @@ export async function runProbe(
   const lines = flags.verbose === true ? formatStaleness(staleness) : formatAnswer(staleness);
   sendResult(control, json, wrapped(joinResultLines([...lines, ...notes], thresholds)));
   const measured = { staleness, thresholds, notes, exit, directory, manifest: record.manifest };
-  await saveStaleness({ ...measured, file: directory }, flags, control);
+  await saveStaleness({ ...measured, files: [directory] }, flags, control);
   return { exit, json };
 }
 

@@ -32,7 +32,7 @@ export interface OutputFlags extends Pick<RunFlags, 'html' | 'resultsDir' | 'ver
 
 /** The measurement of a recorded history or of a probe. */
 export interface StalenessOutcome {
-  readonly file: string;
+  readonly files: readonly string[];
   readonly staleness: StalenessReport;
   readonly thresholds: readonly ThresholdResult[];
   readonly notes: readonly string[];
@@ -97,7 +97,7 @@ export function buildStalenessJson(report: StalenessReport): StalenessJson {
 
 /** Writes the CSV file and the page. The result is printed first, so a full disk cannot suppress it. */
 export async function saveStaleness(
-  { file, staleness, thresholds, notes, exit, manifest, directory }: StalenessOutcome,
+  { files, staleness, thresholds, notes, exit, manifest, directory }: StalenessOutcome,
   flags: OutputFlags,
   control: ExperimentControl,
 ): Promise<void> {
@@ -111,7 +111,7 @@ export async function saveStaleness(
   // The link `results/latest` will point at another run later.
   const run = directory === undefined ? undefined : realpathSync(directory);
   const history = toMeasuredHistory(staleness, run ?? null);
-  const name = basename(run ?? file);
+  const name = run === undefined ? files.map((one) => basename(one)).join('+') : basename(run);
   const [summary = history.headline, ...answers] = describeVisibility(staleness);
   const { saveStaleReport } = await import('./save.ts');
   await saveStaleReport(
@@ -140,7 +140,10 @@ export async function saveStaleness(
 function describeStore(manifest: Manifest): NonNullable<StoredStaleReport['store']> {
   const { endpoints } = manifest.config;
   return {
-    program: formatProgram({ ...manifest, program: manifest.program && { ...manifest.program, path: null } }),
+    program: formatProgram({
+      ...manifest,
+      program: manifest.program && { ...manifest.program, path: null },
+    }),
     endpoints: Array.isArray(endpoints) ? endpoints.map(String) : [],
   };
 }

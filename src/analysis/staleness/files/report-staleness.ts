@@ -8,6 +8,7 @@ import {
   type Json,
   type Model,
 } from '../../../../checker/linearizability.ts';
+import { wereRepeated } from '../../anomalies/convergence.ts';
 import type { ClusterTimeline } from '../../anomalies/diagnosis/cluster-timeline.ts';
 import type { InitialState, InitialStates, LoadedHistory } from '../../histories/read.ts';
 import { findFaultWindows, findOverlappingFaults } from '../../judge/faults.ts';
@@ -21,6 +22,7 @@ import {
   type StalenessReport,
 } from '../report.ts';
 import { servingNodeOf, buildStaleCurves, buildStaleRows } from '../rows.ts';
+import { createSetMeasurement } from '../sets/measure.ts';
 import { findMissingWrites } from './missing-writes.ts';
 import type { CatchUpRecord } from '../../../results/catch-up.ts';
 import { buildGuaranteeRecord } from '../guarantees.ts';
@@ -63,7 +65,7 @@ export function findRegisterModel(model: Model): Model | undefined {
 /**
  * Measures the staleness of a history and annotates each stale read with its node and faults.
  *
- * @param model - from `findRegisterModel`; all operations must be well formed for it
+ * @param model - from `findRegisterModel`, or the model `set`; all operations must be well formed for it
  */
 export function reportStaleness(
   history: LoadedHistory,
@@ -87,7 +89,11 @@ export function reportStaleness(
     .subarray(0, columns.size)
     .findIndex((ns) => ns >= auditStartNs);
   const measured = firstOfAudit < 0 ? columns : sliceColumns(columns, 0, firstOfAudit);
-  const found = measureStaleness(measured, model, {
+  const measure =
+    model.structure === 'set'
+      ? createSetMeasurement({ startNs: finalReadsNs, wereRepeated })
+      : measureStaleness;
+  const found = measure(measured, model, {
     initialOf: (key) => initialValueOfKey(model, key, firstStates),
     isLinearizable: makeLinearizabilityCheck(model, firstStates),
     findMissing: (register) => findMissingWrites(register, model, finalReadsNs),
