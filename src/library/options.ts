@@ -72,6 +72,21 @@ export interface CompareOptions
       force: boolean;
     }> {}
 
+/** The flags of `gong stale`, in camel case. */
+export interface StaleOptions
+  extends
+    TableOptions<NamesIn<'stale'>>,
+    Pick<
+      CheckOptions,
+      'model' | 'merge' | 'format' | 'nil' | 'initial' | 'mapping' | 'timeUnit' | 'timeIs'
+    >,
+    CallControl,
+    Optional<{
+      /** A history or a run directory, or with `merge` several logs, instead of a probe. */
+      file: string | readonly string[];
+      csv: string;
+    }> {}
+
 /** The flags of `gong check`, in camel case. */
 export interface CheckOptions
   extends
@@ -95,6 +110,7 @@ export interface CheckOptions
       writeResults: 'previous' | 'ignore';
       mapping: string;
       timeUnit: 'ns' | 'us' | 'ms' | 's';
+      timeIs: 'start' | 'end';
       dates: 'day-first' | 'month-first';
       decimal: 'point' | 'comma';
       order: 'lines' | 'time';

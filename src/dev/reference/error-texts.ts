@@ -239,7 +239,7 @@ export const ERROR_TEXTS: ErrorTexts = {
   ],
   E164: ['--operation-timeout exceeds 24 days, which is the limit of a timer'],
   E165: ['--spares was given, but Gong cannot change the members of this cluster'],
-  E166: ['--read-from needs a leader, but the target does not declare one'],
+  E166: ['--read-from needs a leader, but no node reports that role'],
   E171: [
     'a threshold cannot be parsed, or gong stale got a threshold that is not about staleness',
     "write a metric, a comparison and a limit, such as 'p99(read) < 50ms' or 'staleness(max) < 200ms'",
@@ -405,12 +405,12 @@ export const ERROR_TEXTS: ErrorTexts = {
     'remove the conflicting option, or plant a client bug',
   ],
   E290: [
-    'staleness is defined only for registers, and the workload or history has another model',
+    'staleness is defined only for registers and recorded sets, and the workload or history has another model',
     'use the workload register, kv or staleness, or check the history with gong check',
   ],
   E291: [
-    'gong stale needs either a history or --read-modes, but not both',
-    'run gong stale results/latest, or gong stale --read-modes all',
+    'gong stale needs a target, one history or --read-modes, and --read-modes excludes a history and --read-mode',
+    'run gong stale --target NAME, gong stale results/latest, or gong stale --read-modes all',
   ],
   E292: [
     'staleness cannot be measured, because no read succeeded or every value was written more than once',
@@ -721,6 +721,10 @@ export const ERROR_TEXTS: ErrorTexts = {
   E636: [
     'a violation rests only on results that look like markers of an absent key, or like tagged results',
     'pass one of the two mappings that the message shows',
+  ],
+  E637: [
+    'the result depends on whether the time beside a duration is the start or the end of an operation',
+    'pass --time-is start or --time-is end',
   ],
   E680: ['Gong cannot isolate the copy of a Compose stack from the host'],
   E760: [

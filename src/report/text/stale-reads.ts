@@ -3,6 +3,8 @@ import { formatDuration, formatTimeSinceStart, SECOND } from '../../lib/duration
 import { truncate } from '../markdown.ts';
 import type { ExactValueOrLowerBound } from '../../analysis/staleness/delta.ts';
 import {
+  READ_GUARANTEES,
+  type ReadGuarantee,
   SESSION_GUARANTEES,
   type Guarantee,
   type UndecidedGuaranteeReason,
@@ -89,7 +91,9 @@ export function formatStalenessReport(
         ? describeWeakGuarantees(report)
         : []),
     ],
-    worst: worst.slice(0, WORST_READS_SHOWN_MAX).map(describeStaleRead),
+    worst: worst
+      .slice(0, WORST_READS_SHOWN_MAX)
+      .map((read) => describeStaleRead(read, report.model)),
   };
 }
 
@@ -220,8 +224,23 @@ function describeSessionGuarantee({ guarantees }: StalenessReport, name: Guarant
   if (undecided !== null)
     return `${label}: undecided, because ${UNDECIDED_REASON_TEXTS[undecided]}`;
   if (broken > 0) return `${label}: VIOLATED by ${broken} of ${plural(tested, 'operation')}`;
-  if (tested === 0) return `${label}: not tested by any operation`;
+  if (tested === 0) return `${label}: not exercised, because no client put it at risk`;
   return `${label}: satisfied by ${plural(tested, 'operation')}`;
+}
+
+const TESTED_READS: Readonly<Record<ReadGuarantee, string>> = {
+  readYourWrites: 'the reads that followed a write',
+  monotonicReads: 'the reads that followed a read',
+};
+
+/** Describes the two guarantees that an application notices, with shares instead of counts. */
+export function describeReadGuarantees(report: StalenessReport): readonly string[] {
+  return READ_GUARANTEES.map((name) => {
+    const { tested, broken } = report.guarantees[name];
+    if (broken === 0) return describeSessionGuarantee(report, name);
+    const share = broken === tested ? '100 %' : formatStaleShare({ stale: broken, reads: tested });
+    return `${GUARANTEE_NAMES[name]}: VIOLATED in ${share} of ${TESTED_READS[name]}`;
+  });
 }
 
 function describeUnrefutedGuarantees(report: StalenessReport): string {
@@ -229,13 +248,13 @@ function describeUnrefutedGuarantees(report: StalenessReport): string {
   if (possible.type === 'linearizable') return 'the history is consistent with linearizability';
   if (possible.type === 'nothing')
     return 'no bound on staleness holds: the store lost, reordered or invented values';
-  const { guarantees } = possible;
+  const guarantees = possible.guarantees.filter((each) => report.guarantees[each].tested > 0);
   return guarantees.length === 0
     ? 'the history satisfies only the weakest guarantee: every value read had been written'
     : `the history is still consistent with ${guarantees.map((each) => GUARANTEE_NAMES[each]).join(', ')}`;
 }
 
-function describeStaleRead(read: ReportedStaleRead): string {
+function describeStaleRead(read: ReportedStaleRead, model: string): string {
   const { line, key, process, atNs, node, role, term, faults, value, newerValue } = read;
   const state = [role, term === null ? null : `term ${term}`].filter((word) => word !== null);
   const where =
@@ -244,7 +263,7 @@ function describeStaleRead(read: ReportedStaleRead): string {
   const during = faults.length === 0 ? '' : `, during ${faults.join(', ')}`;
   return (
     `line ${line}: read${key === null ? '' : ` of ${truncate(key, 40)}`} by process ${process}${where}` +
-    `${atNs === null ? '' : ` at ${formatTimeSinceStart(atNs)}`} returned ${formatValue(value)}, overwritten by ${formatValue(newerValue)}: ` +
+    `${atNs === null ? '' : ` at ${formatTimeSinceStart(atNs)}`} returned ${formatValue(value)}, ${model === 'set' ? 'without' : 'overwritten by'} ${formatValue(newerValue)}: ` +
     `${late}${plural(read.versionsBehind, 'version')} behind${during}`
   );
 }

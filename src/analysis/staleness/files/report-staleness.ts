@@ -8,6 +8,7 @@ import {
   type Json,
   type Model,
 } from '../../../../checker/linearizability.ts';
+import { wereRepeated } from '../../anomalies/convergence.ts';
 import type { ClusterTimeline } from '../../anomalies/diagnosis/cluster-timeline.ts';
 import type { InitialState, InitialStates, LoadedHistory } from '../../histories/read.ts';
 import { findFaultWindows, findOverlappingFaults } from '../../judge/faults.ts';
@@ -21,7 +22,16 @@ import {
   type StalenessReport,
 } from '../report.ts';
 import { servingNodeOf, buildStaleCurves, buildStaleRows } from '../rows.ts';
+import { createSetMeasurement } from '../sets/measure.ts';
 import { findMissingWrites } from './missing-writes.ts';
+import type { CatchUpRecord } from '../../../results/catch-up.ts';
+import { buildGuaranteeRecord } from '../guarantees.ts';
+import { buildLagCurves } from '../lag-curves.ts';
+import {
+  listNodesBehind,
+  type ReplicationRole,
+  summarizeVisibility,
+} from '../visibility-summary.ts';
 
 export interface StalenessReportOptions {
   /** The read mode of the run; null if the history does not record it. */
@@ -33,6 +43,9 @@ export interface StalenessReportOptions {
   readonly finalReadsNs: number;
   /** The reads of an audit follow Gong's own restarts, and are not measured. */
   readonly auditStartNs?: number;
+  /** Absent unless the run waited for its nodes to catch up. */
+  readonly catchUp?: CatchUpRecord | undefined;
+  readonly roles?: ReadonlyMap<string, ReplicationRole>;
 }
 
 /**
@@ -52,12 +65,20 @@ export function findRegisterModel(model: Model): Model | undefined {
 /**
  * Measures the staleness of a history and annotates each stale read with its node and faults.
  *
- * @param model - from `findRegisterModel`; all operations must be well formed for it
+ * @param model - from `findRegisterModel`, or the model `set`; all operations must be well formed for it
  */
 export function reportStaleness(
   history: LoadedHistory,
   model: Model,
-  { readMode, nodes, firstStates, finalReadsNs, auditStartNs = Infinity }: StalenessReportOptions,
+  {
+    readMode,
+    nodes,
+    firstStates,
+    finalReadsNs,
+    auditStartNs = Infinity,
+    catchUp,
+    roles,
+  }: StalenessReportOptions,
 ): StalenessReport {
   const { columns, lines, nemesis } = history;
   const hasTimes = columns.linesForTimes === undefined;
@@ -68,7 +89,11 @@ export function reportStaleness(
     .subarray(0, columns.size)
     .findIndex((ns) => ns >= auditStartNs);
   const measured = firstOfAudit < 0 ? columns : sliceColumns(columns, 0, firstOfAudit);
-  const found = measureStaleness(measured, model, {
+  const measure =
+    model.structure === 'set'
+      ? createSetMeasurement({ startNs: finalReadsNs, wereRepeated })
+      : measureStaleness;
+  const found = measure(measured, model, {
     initialOf: (key) => initialValueOfKey(model, key, firstStates),
     isLinearizable: makeLinearizabilityCheck(model, firstStates),
     findMissing: (register) => findMissingWrites(register, model, finalReadsNs),
@@ -103,12 +128,17 @@ export function reportStaleness(
       ...(stale.wentBack ? (['monotonicReads'] as const) : []),
     ],
   });
+  const behind = listNodesBehind(found.observations, { hasTimes, catchUp });
+  const timed = hasTimes ? found.observations : [];
   return {
     schema: STALENESS_SCHEMA,
     model: model.name,
     readMode,
     rows: buildStaleRows(found),
     timeSinceWrite: buildStaleCurves(found),
+    visibility: summarizeVisibility(timed, { behind, roles }),
+    behind,
+    charts: { nodes: buildLagCurves(timed, behind), faults: hasTimes ? windows : [] },
     unmeasured: found.unmeasured,
     stale: found.stale.map(reportStaleRead),
     corrupt: found.corrupt.map(({ read, why }) => ({ ...reportRead(read), why })),
@@ -117,7 +147,11 @@ export function reportStaleness(
     conflictAgesNs: found.conflictAgesNs,
     delta: found.delta ?? null,
     k: found.k,
-    guarantees: found.guarantees,
+    guarantees: buildGuaranteeRecord((name) => {
+      const result = found.guarantees[name];
+      const isHollow = result.broken === 0 && found.unexercised.some((one) => one === name);
+      return isHollow ? { tested: 0, broken: 0, undecided: null } : result;
+    }),
   };
 }
 
