@@ -36,7 +36,7 @@ const COLUMNS = [
   'broke',
 ] as const;
 
-const ROWS_PER_CHUNK = 10_000;
+const ROWS_PER_CHUNK = 1_000;
 
 export const staleCsv: ReportFileWriter = {
   name: 'stale.csv',
@@ -53,19 +53,24 @@ export const staleCsv: ReportFileWriter = {
 /** Writes one row for each stale or corrupt read. @throws UserError GONG-E041 */
 export async function writeStaleCsv(
   path: string,
-  staleness: Pick<StalenessReport, 'stale' | 'corrupt'> | undefined,
+  staleness:
+    | (Pick<StalenessReport, 'corrupt'> & { readonly stale: Iterable<ReportedStaleRead> })
+    | undefined,
   plantedBug?: string,
 ): Promise<void> {
   const [title, mark] =
     plantedBug === undefined ? [[], []] : [['planted_bug'], [escapeSpreadsheetFormula(plantedBug)]];
-  const reads = [...(staleness?.stale ?? []), ...(staleness?.corrupt ?? [])];
   // oxlint-disable-next-line require-await -- the writer requires an async iterable
   async function* generateCsvChunks(): AsyncGenerator<string> {
-    yield stringify([[...COLUMNS, ...title]]);
-    for (let at = 0; at < reads.length; at += ROWS_PER_CHUNK) {
-      const rows = reads.slice(at, at + ROWS_PER_CHUNK);
-      yield stringify(rows.map((read) => [...buildReadRow(read), ...mark]));
+    let rows: unknown[][] = [[...COLUMNS, ...title]];
+    for (const reads of [staleness?.stale ?? [], staleness?.corrupt ?? []]) {
+      for (const read of reads) {
+        if (rows.push([...buildReadRow(read), ...mark]) < ROWS_PER_CHUNK) continue;
+        yield stringify(rows);
+        rows = [];
+      }
     }
+    yield stringify(rows);
   }
   await writeChunksAtomically(path, generateCsvChunks());
 }

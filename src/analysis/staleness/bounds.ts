@@ -22,7 +22,7 @@ export function boundStaleness(
   const isTime = unit === 'ns';
   const worst = isTime ? (delta?.value ?? 0) : (k.value ?? 1) - 1;
   const ages = Float64Array.from([
-    ...stale.map(({ lateNs, versionsBehind }) => (isTime ? (lateNs ?? 0) : versionsBehind)),
+    ...stale.ages.map(({ lateNs, versionsBehind }) => (isTime ? (lateNs ?? 0) : versionsBehind)),
     ...conflictAgesNs.map((ageNs) => (isTime ? ageNs : 1)),
   ]).sort();
   const ageAt = (olderReads: number): number => ages.at(-1 - olderReads) ?? 0;

@@ -14,28 +14,13 @@ import type { LinearizabilityCheck } from './decider.ts';
 import { encodeRegisterOperations, MISSING_INDEX, READ_KIND } from './effects.ts';
 import { analyzeRegister, type RegisterAnalysis } from './register.ts';
 import { forEachReadAfterWrite, TimeSinceWriteHistogram } from './time-since-write.ts';
+import { type StaleRead, StaleRegisterRead } from './stale-read.ts';
 import type { CorruptReadReason } from './versions.ts';
 import { GuaranteeExposure } from './exposure.ts';
 import type { ReadGuarantee } from './guarantees.ts';
 import { type NodeObservations, VisibilityCollector } from './visibility.ts';
 
-/** A provably stale read. */
-export interface StaleRead {
-  readonly read: Operation;
-  /**
-   * The time from the first proof of the overwrite to the read's invocation, which is a lower bound
-   * on the true staleness. Null if the history has no timestamps.
-   */
-  readonly lateNs: number | null;
-  /** A lower bound on the number of newer versions when the read began. */
-  readonly versionsBehind: number;
-  /** The invocation index of a mutation that had overwritten the value, and the value it wrote. */
-  readonly newer: { readonly id: number; readonly value: Json };
-  /** The invocation index of the mutation or read that proves the overwrite. */
-  readonly proof: number;
-  readonly missedOwnWrite: boolean;
-  readonly wentBack: boolean;
-}
+export type { StaleRead };
 
 /** A read of a value that the register cannot have held. */
 export interface CorruptRead {
@@ -160,7 +145,7 @@ class ReadStalenessTotals {
   readonly #readsByNode = new Map<string | null, number>();
   readonly #timeSinceWrite = new Map<string | null, TimeSinceWriteHistogram>();
   readonly #unmeasured = new Map<UnmeasuredReadCount['why'], number>();
-  readonly #stale: StaleRead[] = [];
+  readonly #stale: StaleRegisterRead[] = [];
   readonly #corrupt: CorruptRead[] = [];
 
   addRegisterReads({
@@ -180,7 +165,7 @@ class ReadStalenessTotals {
     const { of, corrupt, unmeasured } = versions;
     for (const [why, reads] of unmeasured) this.#countUnmeasuredReads(why, reads);
     for (const { row, why } of corrupt) this.#corrupt.push({ read: table.operation(row), why });
-    const { nodes, node, servedBy, values } = table.columns;
+    const { nodes, node, servedBy } = table.columns;
     const nameOf = (number: number): string | undefined => (number < 0 ? undefined : nodes[number]);
     const serverOf = (row: number): string | null =>
       nameOf(servedBy[row] as number) ?? nameOf(node[row] as number) ?? null;
@@ -197,20 +182,8 @@ class ReadStalenessTotals {
         if (name !== null) this.#histogramOf(name).record(sinceWriteNs, isStale);
       });
     }
-    for (const { row, newer, proof, lateNs, versionsBehind } of late) {
-      this.#stale.push({
-        read: table.operation(row),
-        lateNs,
-        versionsBehind,
-        newer: {
-          id: table.id(newer),
-          value: values.value(versions.value[of[newer] as number] as number),
-        },
-        proof: table.id(proof),
-        missedOwnWrite: violations.readYourWrites.has(row),
-        wentBack: violations.monotonicReads.has(row),
-      });
-    }
+    const register = { versions, violations };
+    for (const evidence of late) this.#stale.push(new StaleRegisterRead(register, evidence));
   }
 
   result(): Pick<
@@ -221,7 +194,7 @@ class ReadStalenessTotals {
       readsByNode: this.#readsByNode,
       timeSinceWrite: this.#timeSinceWrite,
       unmeasured: [...this.#unmeasured].map(([why, reads]) => ({ why, reads })),
-      stale: this.#stale.sort((a, b) => a.read.id - b.read.id),
+      stale: this.#stale.sort((a, b) => a.id - b.id),
       corrupt: this.#corrupt.sort((a, b) => a.read.id - b.read.id),
     };
   }

@@ -8,9 +8,11 @@ import type { NodeStalenessRow } from './rows.ts';
 import type { StaleShareCurve } from './time-since-write.ts';
 import type { CorruptReadReason } from './versions.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import type { FaultWindow } from '../../results/verdict.ts';
+import type { StaleReadList } from './stale-read-list.ts';
 import type { LagCurves } from './lag-curves.ts';
 import type { NodeBehind, NodeVisibility } from './visibility-summary.ts';
+
+export type { NodeVisibility };
 
 /** The schema version of the output of `gong stale --json`. */
 export const STALENESS_SCHEMA = 1;
@@ -97,6 +99,13 @@ export function countUnmeasuredReads({ unmeasured }: StalenessSummary): number {
   return unmeasured.reduce((sum, { reads }) => sum + reads, 0);
 }
 
+export interface ChartedFault {
+  readonly kind: string;
+  readonly victims: readonly string[];
+  readonly startTime: number;
+  readonly healTime: number | null;
+}
+
 export interface StalenessReport {
   readonly schema: typeof STALENESS_SCHEMA;
   readonly model: string;
@@ -111,11 +120,10 @@ export interface StalenessReport {
   /** The data of the page's charts; empty without timestamps. */
   readonly charts: {
     readonly nodes: readonly LagCurves[];
-    readonly faults: readonly FaultWindow[];
+    readonly faults: readonly ChartedFault[];
   };
   readonly unmeasured: readonly UnmeasuredReadCount[];
-  /** The stale reads in invocation order. */
-  readonly stale: readonly ReportedStaleRead[];
+  readonly stale: StaleReadList<ReportedStaleRead>;
   readonly corrupt: readonly ReportedCorruptRead[];
   readonly missingWrites: readonly ReportedMissingWrites[];
   readonly possiblyStale: PossiblyStaleReads;

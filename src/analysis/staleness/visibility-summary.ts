@@ -1,4 +1,3 @@
-import type { CatchUpRecord } from '../../results/catch-up.ts';
 import { compareNodeNames } from './rows.ts';
 import { findStoppedAgeNs } from './stopped-nodes.ts';
 import type { NodeObservations, WriteVisibility } from './visibility.ts';
@@ -42,13 +41,19 @@ export interface NodeBehind {
   readonly waitedNs: number | null;
 }
 
+/** The nodes that were still behind when a run had waited for this long. */
+interface CatchUpResult {
+  readonly behind: readonly string[];
+  readonly waitedNs: number;
+}
+
 /** The result of a run's own wait takes precedence over the evidence in the history. */
 export function listNodesBehind(
   nodes: readonly NodeObservations[],
   {
     hasTimes,
     catchUp,
-  }: { readonly hasTimes: boolean; readonly catchUp: CatchUpRecord | undefined },
+  }: { readonly hasTimes: boolean; readonly catchUp: CatchUpResult | undefined },
 ): readonly NodeBehind[] {
   return sortByName(nodes).flatMap((one) => {
     const pendingAgeNs = one.episodes.reduce(

@@ -1,7 +1,7 @@
 import { LatencyHistogram, type LatencySummary, type SpectrumPoint } from './latency.ts';
 import type { LoadTimeSeries } from './load-series.ts';
 import { errorRateOf, type OperationCounts, sumCounts } from './operation-counts.ts';
-import type { NodeVisibility } from '../staleness/visibility-summary.ts';
+import type { NodeVisibility } from '../staleness/report.ts';
 
 export interface ResourceUse {
   /** CPU seconds per second, so 1 is one full core. */

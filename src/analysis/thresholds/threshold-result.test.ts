@@ -4,6 +4,7 @@ import { RunStatistics, type RunStatisticsSnapshot } from '../statistics/run-sta
 import type { StalenessReport } from '../staleness/report.ts';
 import { evaluateThreshold } from './threshold-result.ts';
 import { parseThreshold, type Threshold } from './threshold.ts';
+import { StaleReadList } from '../staleness/stale-read-list.ts';
 
 const FUNCTIONS = ['read', 'write', 'cas'];
 const MS = 1_000_000;
@@ -225,7 +226,7 @@ describe('a staleness threshold', () => {
     behind: [],
     charts: { nodes: [], faults: [] },
     unmeasured: [],
-    stale: [],
+    stale: new StaleReadList([], () => expect.unreachable()),
     corrupt: [],
     missingWrites: [],
     conflictAgesNs: [],

@@ -24,6 +24,7 @@ export type TestDependency =
   | 'valkey'
   | 'postgres'
   | 'pgbouncer'
+  | 'pgpool'
   | 'mariadb'
   | 'cockroachdb'
   | 'python'
@@ -59,6 +60,7 @@ export const USER_HISTORIES_DIR: string = fileURLToPath(
 export const DEBIAN_GOPATH = '/usr/share/gocode';
 
 export const PGBOUNCER_PATH = '/usr/sbin/pgbouncer';
+export const PGPOOL_PATH = '/usr/sbin/pgpool';
 
 /** Finds Chromium on the PATH. */
 export function chromiumPath(): string | undefined {
@@ -88,6 +90,8 @@ const DEPENDENCY_PROBES: Readonly<
   postgres: () => whyProgramMissing('postgres'),
   pgbouncer: () =>
     existsSync(PGBOUNCER_PATH) ? undefined : 'PgBouncer is not installed (Debian: pgbouncer)',
+  pgpool: () =>
+    existsSync(PGPOOL_PATH) ? undefined : 'Pgpool-II is not installed (Debian: pgpool2)',
   mariadb: () => whyProgramMissing('mariadb'),
   cockroachdb: () => whyProgramMissing('cockroachdb'),
   python: () =>

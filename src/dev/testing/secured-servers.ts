@@ -45,7 +45,7 @@ export interface ServerContext {
   readonly id: string;
 }
 
-async function launch(
+export async function launch(
   { stack, directory, id }: ServerContext,
   target: Target,
   name: string,
@@ -69,7 +69,7 @@ async function launch(
 }
 
 /** Repeats a statement of the user `gong` until the server has executed it. */
-function execute(
+export function execute(
   wire: SqlDriverAndDialect,
   url: string,
   sql: string,
@@ -87,7 +87,7 @@ function execute(
   });
 }
 
-const portOf = (url: string): number => Number(new URL(url).port);
+export const portOf = (url: string): number => Number(new URL(url).port);
 
 /** Starts a primary and a standby with TLS, and a second standby without it. */
 export async function startSecuredPostgres(context: ServerContext): Promise<SecuredServers> {
@@ -116,7 +116,7 @@ export async function startSecuredPostgres(context: ServerContext): Promise<Secu
   return { ports: urls.slice(0, 2).map(portOf), plainPort: portOf(urls[2] ?? '') };
 }
 
-async function reloadPostgres(data: string, rule: string): Promise<void> {
+export async function reloadPostgres(data: string, rule: string): Promise<void> {
   await writeFile(path.join(data, 'pg_hba.conf'), `${rule}\nhost replication gong all trust\n`);
   const [pid] = (await readFile(path.join(data, 'postmaster.pid'), 'utf8')).split('\n');
   process.kill(Number(pid), 'SIGHUP');

@@ -134,7 +134,7 @@ function compareTimeMeanings(
 
 /** The sum of a rounded time and a rounded duration may be earlier than the real end. */
 function describeRounding({ stale }: StalenessReport, roundingNs: number): readonly string[] {
-  const doubtful = stale.filter(({ lateNs }) => (lateNs ?? Infinity) <= roundingNs).length;
+  const doubtful = stale.ages.filter(({ lateNs }) => (lateNs ?? Infinity) <= roundingNs).length;
   if (doubtful === 0 || roundingNs === 0) return [];
   return [
     `the times or durations are rounded to ${formatDuration(roundingNs)}, so the reads that are stale by no more than that (${doubtful}) may have been fresh`,

@@ -84,13 +84,10 @@ export function buildStalenessJson(report: StalenessReport): StalenessJson {
     charts: _charts,
     ...rest
   } = report;
-  const worst = stale.toSorted(
-    (a, b) => (b.lateNs ?? b.versionsBehind) - (a.lateNs ?? a.versionsBehind),
-  );
   return {
     ...rest,
     stillPossible: findUnrefutedConsistency(report),
-    stale: { total: stale.length, worst: worst.slice(0, JSON_LISTED_READS_MAX) },
+    stale: { total: stale.length, worst: stale.listWorst(JSON_LISTED_READS_MAX) },
     corrupt: { total: corrupt.length, first: corrupt.slice(0, JSON_LISTED_READS_MAX) },
   };
 }

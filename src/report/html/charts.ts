@@ -20,7 +20,7 @@ import { describeFault, formatVictims } from '../text/faults.ts';
 import { listThresholdLines } from '../thresholds.ts';
 import type { FaultSpan } from './fault-spans.ts';
 import type { HistoryScanResult } from './history-pass.ts';
-import { buildStalePoints } from './stale-reads.ts';
+import { buildStalePoints, PLOTTED_READS_MAX } from './stale-reads.ts';
 import { truncateAndSanitize } from './texts.ts';
 import type { ClusterScanResult } from './cluster-pass.ts';
 
@@ -51,7 +51,10 @@ export function buildChartData(
         ? toPageFaults(record)
         : faults.map((span) => spanToPageFault(span, endNs)),
     quantiles: statistics === undefined ? null : buildLatencyQuantiles(statistics),
-    staleReads: staleness === undefined ? null : buildStalePoints(staleness),
+    staleReads:
+      staleness === undefined
+        ? null
+        : buildStalePoints(staleness.stale.listWorst(PLOTTED_READS_MAX), staleness.stale.length),
     lanes,
     unavailable: statistics === undefined ? [] : listOutages(statistics),
     thresholds: listThresholdLines(statistics?.thresholds ?? []).map((line) => ({

@@ -58,6 +58,6 @@ export async function buildConvergenceCharts({
       worst: [],
       chart: isAny && hasSeveralPoints(chart) ? chart : null,
     },
-    points: buildStalePoints({ stale: points }),
+    points: buildStalePoints(points),
   };
 }

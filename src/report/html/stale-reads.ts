@@ -6,7 +6,7 @@ import { buildStaleProbabilityChart } from './stale-probability.ts';
 import { truncateAndSanitize } from './texts.ts';
 
 /** The maximum number of drawn points. More would only hide each other. */
-const PLOTTED_READS_MAX = 5_000;
+export const PLOTTED_READS_MAX = 5_000;
 
 export function buildStaleReadsSection(report: StalenessReport): StaleReadsSectionData {
   // The diagnoses count the violations. A second count by another method would contradict theirs.
@@ -27,11 +27,10 @@ export function buildStaleReadsSection(report: StalenessReport): StaleReadsSecti
 }
 
 /** Builds the points of the staleness chart; null without stale reads or timestamps. */
-export function buildStalePoints({
-  stale,
-}: {
-  readonly stale: readonly Pick<ReportedStaleRead, 'atNs' | 'lateNs' | 'node' | 'line'>[];
-}): StaleReadPoints | null {
+export function buildStalePoints(
+  stale: readonly Pick<ReportedStaleRead, 'atNs' | 'lateNs' | 'node' | 'line'>[],
+  total: number = stale.length,
+): StaleReadPoints | null {
   const timed = stale.flatMap(({ atNs, lateNs, node, line }) =>
     atNs === null || lateNs === null ? [] : [{ atNs, lateNs, node: node ?? '?', line }],
   );
@@ -46,6 +45,6 @@ export function buildStalePoints({
     node: drawn.map(({ node }) => nodes.indexOf(node)),
     line: drawn.map(({ line }) => line),
     nodes: nodes.map((node) => truncateAndSanitize(node, 40)),
-    leftOut: timed.length - drawn.length,
+    leftOut: total - drawn.length,
   };
 }

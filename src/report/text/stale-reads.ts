@@ -67,9 +67,6 @@ export function formatStalenessReport(
 ): StaleReadsText {
   const { rows, stale, corrupt, unmeasured } = report;
   const isMeasured = (rows[0]?.reads ?? 0) > 0 || corrupt.length > 0;
-  const worst = stale.toSorted(
-    (a, b) => (b.lateNs ?? b.versionsBehind) - (a.lateNs ?? a.versionsBehind),
-  );
   return {
     ...formatStalenessSummary(report, isCounted),
     ...(!isMeasured && { rows: [] }),
@@ -91,8 +88,8 @@ export function formatStalenessReport(
         ? describeWeakGuarantees(report)
         : []),
     ],
-    worst: worst
-      .slice(0, WORST_READS_SHOWN_MAX)
+    worst: stale
+      .listWorst(WORST_READS_SHOWN_MAX)
       .map((read) => describeStaleRead(read, report.model)),
   };
 }

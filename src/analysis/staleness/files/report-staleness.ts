@@ -32,6 +32,7 @@ import {
   type ReplicationRole,
   summarizeVisibility,
 } from '../visibility-summary.ts';
+import { StaleReadList } from '../stale-read-list.ts';
 
 export interface StalenessReportOptions {
   /** The read mode of the run; null if the history does not record it. */
@@ -140,7 +141,7 @@ export function reportStaleness(
     behind,
     charts: { nodes: buildLagCurves(timed, behind), faults: hasTimes ? windows : [] },
     unmeasured: found.unmeasured,
-    stale: found.stale.map(reportStaleRead),
+    stale: new StaleReadList(found.stale, reportStaleRead),
     corrupt: found.corrupt.map(({ read, why }) => ({ ...reportRead(read), why })),
     missingWrites: reportMissingWrites(found.missing, lineOf),
     possiblyStale: found.possiblyStale,
