@@ -106,7 +106,8 @@ function listClientBugs({ workload, model }: RunConfig): readonly string[] {
   // A planted client bug imitates the results of built-in functions.
   if (isModulePath(model)) return [];
   if (workload.functions.includes('txn')) return [INVENTED_VALUES_BUG.name];
-  // A workload's model for lagging reads accepts stale values, so it cannot detect stale reads.
+  // A model for lagging reads accepts stale values, and so a lost write that the next one replaces.
+  if (model === workload.laggingModel) return [];
   const rejectsOldReads = workloadHasReads(workload) && model === workload.model;
   return [
     ...(workload.functions.some((f) => WRITE_FUNCTIONS.has(f)) ? ['client-loses-writes'] : []),
