@@ -14,6 +14,7 @@ import {
   buildModelValidation,
 } from './register.ts';
 import { unappliedOpExample, exampleOperation } from './example-operation.ts';
+import { isArray } from '../history/json.ts';
 
 /**
  * An incrementing register that allows stale reads: `cas [n, n + 1]`, starting from null to 1;
@@ -41,8 +42,10 @@ export const laggingRegister: Model = {
   ],
   initial: null,
   step(state, operation) {
-    if (operation.f === 'cas') return applyRegisterEffect(state, casEffect(operation));
-    if (operation.f === 'write') return Math.max(Number(state), Number(operation.input));
+    if (operation.f === 'cas')
+      return applyRegisterEffect(highestValue(state), casEffect(operation));
+    if (operation.f === 'write')
+      return [Math.max(Number(highestValue(state)), Number(operation.input))];
     return operation.outcome === 'info' || hasEverHeldValue(state, operation.output)
       ? state
       : REJECTED;
@@ -54,10 +57,11 @@ export const laggingRegister: Model = {
     return `read ${operation.outcome} ${formatTruncatedValue(operation.output)}`;
   },
   describe: describeOperation,
-  describeState: showState,
+  describeState: (state) => showState(highestValue(state)),
   explainRejection(state, operation) {
-    if (operation.f === 'cas') return explainRejectedEffect(state, operation, casEffect(operation));
-    return `the operation returned ${formatTruncatedValue(operation.output)}, but the value was at most ${showState(state)}`;
+    if (operation.f === 'cas')
+      return explainRejectedEffect(highestValue(state), operation, casEffect(operation));
+    return `the operation returned ${formatTruncatedValue(operation.output)}, but the value was at most ${showState(highestValue(state))}`;
   },
 };
 
@@ -67,8 +71,8 @@ function validateRead({ output, outcome }: Operation): string | undefined {
 }
 
 function validateWrite({ input }: Operation): string | undefined {
-  if (Number.isSafeInteger(input) && Number(input) > 0) return undefined;
-  return `write has value ${formatTruncatedValue(input)}, expected a positive integer`;
+  if (Number.isSafeInteger(input) && Number(input) >= 0) return undefined;
+  return `write has value ${formatTruncatedValue(input)}, expected an integer from 0`;
 }
 
 function validateIncrementByCas(operation: Operation): string | undefined {
@@ -79,6 +83,14 @@ function validateIncrementByCas(operation: Operation): string | undefined {
   return `cas has value ${formatTruncatedValue(operation.input)}, expected an increment [n, n + 1]`;
 }
 
+/** A write wraps the value in a list, because writes may start at 0, and increments start at 1. */
+function highestValue(state: Json): Json {
+  return isArray(state) ? (state[0] ?? null) : state;
+}
+
 function hasEverHeldValue(state: Json, value: Json): boolean {
-  return value === null || (Number(value) >= 1 && Number(value) <= Number(state));
+  const lowest = isArray(state) ? 0 : 1;
+  return (
+    value === null || (Number(value) >= lowest && Number(value) <= Number(highestValue(state)))
+  );
 }

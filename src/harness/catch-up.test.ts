@@ -40,7 +40,9 @@ async function run(
       up: async () => store.cluster(),
       workload: visibility,
       load: {
-        ...{ keyOps: 200, values: undefined, ratePerSecond: undefined },
+        keyOps: 200,
+        values: undefined,
+        ratePerSecond: undefined,
         concurrency: defined(visibility.polling, 'no polling').countClients(nodes, 10),
         polling: { nodes, writesPerSecond: 10 },
       },

@@ -21,5 +21,7 @@ test('a stale read between two probes has the same role in its diagnosis and in 
   writeFileSync(run.paths.cluster, events.map((one) => `${JSON.stringify(one)}\n`).join(''));
   const { outcome, reads } = await readRunRecord(run.paths.root);
   expect(outcome?.diagnoses).toMatchObject([{ name: 'candidate-read' }]);
-  expect((await reads.staleness())?.stale).toMatchObject([{ node: 'n1', role: 'candidate' }]);
+  expect([...((await reads.staleness())?.stale ?? [])]).toMatchObject([
+    { node: 'n1', role: 'candidate' },
+  ]);
 });

@@ -28,8 +28,8 @@ export function findStoppedAgeNs(node: NodeObservations): number | undefined {
     ageOf,
   ).sort();
   const [median = 0, record = 0] = [overcome[overcome.length >> 1], overcome.at(-1)];
-  const usualNs = Math.min(RECORD_FACTOR * record, MEDIAN_FACTOR * median + MEDIAN_MARGIN_NS);
-  return ageOf(stalest) > usualNs ? ageOf(stalest) : undefined;
+  const expectedNs = Math.min(RECORD_FACTOR * record, MEDIAN_FACTOR * median + MEDIAN_MARGIN_NS);
+  return ageOf(stalest) > expectedNs ? ageOf(stalest) : undefined;
 }
 
 function ageOf({ confirmedNs, lastMissNs }: LagEpisode): number {

@@ -126,7 +126,7 @@ function withServerOptions(target: Target, options: readonly string[]): Target {
     launch(request) {
       const spec = defined(target.launch?.(request), 'the target cannot be started');
       const config: MariadbWrapperConfig = JSON.parse(spec.args.at(-1) ?? '');
-      return { ...spec, args: spec.args.with(-1, JSON.stringify({ ...config, options })) };
+      return { ...spec, args: [...spec.args.slice(0, -1), JSON.stringify({ ...config, options })] };
     },
   };
 }

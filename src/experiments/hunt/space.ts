@@ -196,7 +196,10 @@ async function listWorkloadChoices(
         if (error instanceof UserError) return undefined;
         throw error;
       });
-      if (config === undefined) continue;
+      // The probe replaces `staleness` for a target without `cas`, but its load is too light for a hunt.
+      const isSubstitute =
+        config?.workload.polling !== undefined && workload !== base.workload.name;
+      if (config === undefined || isSubstitute) continue;
       const { weaknesses } = documentedAnomalies(config.promise, config.workload);
       // A documented loss would appear as a finding of another kind.
       const isUnclassified =

@@ -1,6 +1,7 @@
 import type { ConsistencyPromise } from '../../contracts/target.ts';
 import { requireOneOf } from './flag-values.ts';
 import type { AnomalyKindTally } from '../../results/anomalies.ts';
+import type { ClusterKind } from './cluster-kinds/kind.ts';
 
 /** @throws UserError (`usage`, GONG-E063) for a name that is not one of the nodes */
 export function parseReplicasBehind(
@@ -36,13 +37,13 @@ export function allowsLag(promise: ConsistencyPromise): boolean {
 /** Stale reads without any fault are what a proxy with replicas looks like from the outside. */
 export function suggestReplicasFlag(
   run: {
-    readonly endpoints: unknown;
+    readonly clusterKind: Pick<ClusterKind, 'startsNodes'>;
     readonly plan: readonly unknown[];
     readonly hasWeakReads: boolean;
   },
   anomalies: readonly AnomalyKindTally[] = [],
 ): readonly string[] {
-  const isUndeclared = run.endpoints !== undefined && run.plan.length === 0 && !run.hasWeakReads;
+  const isUndeclared = !run.clusterKind.startsNodes && run.plan.length === 0 && !run.hasWeakReads;
   const isOnlyStale = anomalies.every(
     ({ kind }) => kind === 'stale-read' || kind === 'stale-or-lost',
   );

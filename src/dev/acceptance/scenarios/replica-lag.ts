@@ -42,7 +42,7 @@ async function createProject(stack: AsyncDisposableStack, { id, isShort, log }: 
     probe: (store: string, flags?: string, exit?: number) => call(probeLine(store, flags), exit),
 
     /** The short form only needs the order of magnitude, because other scenarios share its machine. */
-    requireLag(subject: string, measured: NodeVisibility | undefined, lagMs: number): void {
+    requireLag: (subject: string, measured: NodeVisibility | undefined, lagMs: number): void => {
       const { p50Ns, resolutionNs } = defined(measured, `${subject} was not measured`);
       const [medianNs, lagNs] = [p50Ns ?? Infinity, lagMs * MILLISECOND];
       const text = `${subject}, lag ${lagMs} ms: median ${formatDuration(medianNs)}, resolution ${formatDuration(resolutionNs ?? 0)}`;
@@ -56,11 +56,11 @@ async function createProject(stack: AsyncDisposableStack, { id, isShort, log }: 
     },
 
     /** Pauses the first replica before a probe, or during one, and requires every limit to be broken. */
-    async requireStopFound(
+    requireStopFound: async (
       store: string,
       replicated: ReplicatedServers,
       when: 'before' | 'during',
-    ) {
+    ) => {
       if (when === 'before') await replicated.setPaused(1, true);
       const limits = ['visibility(max) < 3s', 'staleness(max) < 4s'].map(
         (one) => `--threshold '${one}'`,

@@ -26,6 +26,6 @@ createServer(async (request, response) => {
 }).listen(Number(port), '127.0.0.1');
 
 setInterval(() => {
-  console.log(JSON.stringify({ requests, keys: values.size }));
+  process.stdout.write(`${JSON.stringify({ requests, keys: values.size })}\n`);
   requests = 0;
 }, 1000);
