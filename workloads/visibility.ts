@@ -46,7 +46,8 @@ export const visibility: Workload = {
   effects: registerEffects,
   polling: {
     writesPerSecond: WRITES_PER_SECOND,
-    connectionNs: 3 * SECOND,
+    // Only the writer tests read your writes, so it must meet each replica on its own.
+    connectionNs: (client) => (client === WRITER ? SECOND / 2 : 3 * SECOND),
     countClients: (nodes, connections) => FIRST_POLLER + nodes * connections,
     route(client, f) {
       if (client === WRITER) return f === 'write' ? 'primary' : 'replicas';

@@ -25,8 +25,8 @@ export type PollingRoute = 'primary' | 'replicas' | 'nodes' | 'own';
 export interface Polling {
   /** The rate without `--rate`. */
   readonly writesPerSecond: number;
-  /** The time after which a client replaces a connection. */
-  readonly connectionNs: number;
+  /** Returns the time after which the client replaces a connection. */
+  connectionNs(client: number): number;
   /** @param connections - the value of `--concurrency`, which applies to each node */
   countClients(nodes: number, connections: number): number;
   route(client: number, f: string): PollingRoute;

@@ -119,6 +119,39 @@ describe('the probe', () => {
     });
     expect((report.visibility[0]?.p50Ns ?? 0) / SECOND).toBeCloseTo(2, 1);
     expect(report.behind).toEqual([]);
+    expect(report.guarantees.readYourWrites.broken).toBeGreaterThan(30);
+  });
+
+  test('finds a stopped replica that serves one request in fifty', async () => {
+    let requests = 0;
+    const balanced = (ns: number): number =>
+      ++requests % 50 === 0 ? Math.min(ns, 8 * SECOND) : ns;
+    const { report, judge } = await run([CURRENT, [balanced]]);
+    expect(report.behind).toMatchObject([{ node: 'n2' }]);
+    expect(judge('visibility(max) < 15s')).toBe('broken');
+  });
+
+  test.each([0, 5])('proves no limit for a replica that is down after %i s', async (seconds) => {
+    const { report, judge } = await run([CURRENT, [lagBy(100 * MILLISECOND)]], {}, (store) => {
+      store.isDown = (node, ns) => node === 'n2' && ns >= seconds * SECOND;
+    });
+    expect(report.visibility[1]?.unobserved).toBeGreaterThan(40);
+    expect([judge('visibility(max) < 3s'), judge('visibility(p99) < 3s')]).toEqual([
+      'unproven',
+      'unproven',
+    ]);
+  });
+
+  test.each([
+    ['leader', [stopAt(0)], 'n1'],
+    ['follower', [lagBy(100 * MILLISECOND)], 'n2'],
+  ] as const)('--read-from %s judges only the nodes that it reads', async (readFrom, n2, read) => {
+    const { report, judge } = await run([CURRENT, n2], { readFrom });
+    expect(report.visibility.map(({ node }) => node)).toEqual([read]);
+    expect([judge('visibility(max) < 1s'), judge('staleness(max) < 1s')]).toEqual([
+      'passed',
+      'passed',
+    ]);
   });
 });
 
@@ -199,6 +232,11 @@ describe('without a wait after the load', () => {
   ])('the limit on a node that %s', async (_, replica, expected) => {
     const { judge } = await run([CURRENT, replica], plain);
     expect(judge('staleness(max) < 30s')).toBe(expected);
+  });
+
+  test('keys that a node has not read after their last write prove no visibility', async () => {
+    const { judge } = await run([CURRENT, [lagBy(50 * MILLISECOND)]], plain);
+    expect(judge('visibility(max) < 1s')).toBe('unproven');
   });
 
   test('writes avoid a read-only node, and their clients read from it', async () => {

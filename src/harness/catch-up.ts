@@ -14,6 +14,8 @@ export const CATCH_UP_WAIT_NS: number = 30 * SECOND;
  * three replicas behind a load balancer with a probability of 1 in 16,000.
  */
 const CONFIRMATIONS = 24;
+/** A node that has hidden a stale replica behind a series of fresh reads needs a longer series. */
+const [CONFIRMATIONS_PER_FRESH_READ, CONFIRMATIONS_MAX] = [8, 1000];
 const CONFIRMATION_INTERVAL_NS = 60 * MILLISECOND;
 const POLL_INTERVAL_NS = 12 * MILLISECOND;
 const CONSECUTIVE_ERRORS_MAX = 5;
@@ -63,7 +65,7 @@ export async function awaitCatchUp(options: CatchUpOptions): Promise<CatchUpReco
     .map((writes) => Math.max(...writes.map(({ invokedNs }) => invokedNs)));
   return {
     waitedNs: clock.now() - lastWriteNs,
-    behind: nodes.filter((_, i) => missed[i]?.length !== 0),
+    behind: nodes.filter((_, i) => readers[i]?.hasTimedOut === true || missed[i]?.length !== 0),
     // A store that has returned a write or a later one, and then misses it everywhere, has lost it.
     isStoreBehind:
       missedByAll.length > 0 && nodes.every(mayLag) && nowhere.every((ns) => ns > newestReadNs),
@@ -72,6 +74,8 @@ export async function awaitCatchUp(options: CatchUpOptions): Promise<CatchUpReco
 
 class NodeReader {
   readonly node: NodeId;
+  /** Whether the node missed a write when the wait had passed. One fresh read does not refute that. */
+  hasTimedOut = false;
   readonly #client: LogicalClient;
   readonly #options: CatchUpOptions;
   #errors = 0;
@@ -84,7 +88,7 @@ class NodeReader {
 
   /** The read of the oldest missed write has the greatest age, so the other keys can wait. */
   async pollUntilCurrent(lastWriteNs: number): Promise<void> {
-    const { clock, signal, waitNs, lag, renewsConnections } = this.#options;
+    const { clock, signal, waitNs, lag } = this.#options;
     const latestNs = lastWriteNs + Math.max(waitNs, CATCH_UP_WAIT_NS);
     let [deadlineNs, confirmations] = [lastWriteNs + waitNs, 0];
     let before: MissedWrite | undefined;
@@ -92,21 +96,36 @@ class NodeReader {
       const [oldest] = lag.listMissedWrites(this.node);
       if (oldest === undefined) {
         const key = lag.newestWrite?.key;
-        const isDone = confirmations >= CONFIRMATIONS || this.#errors >= CONSECUTIVE_ERRORS_MAX;
-        if (key === undefined || isDone || !renewsConnections) return;
-        if (confirmations > 0) await clock.sleep(CONFIRMATION_INTERVAL_NS, signal);
-        await this.#client[Symbol.asyncDispose]();
-        if (await this.#read(key)) confirmations++;
+        const isDone = confirmations >= this.#countConfirmations();
+        if (key === undefined || isDone || this.#errors >= CONSECUTIVE_ERRORS_MAX) return;
+        if (await this.#confirm(key, confirmations)) confirmations++;
         continue;
       }
       if (oldest.confirmedNs > (before?.confirmedNs ?? Infinity))
         deadlineNs = Math.min(clock.now() + waitNs, latestNs);
-      if (clock.now() > deadlineNs) return;
+      this.hasTimedOut = clock.now() > deadlineNs;
+      if (this.hasTimedOut) return;
       if (oldest.key === before?.key) await clock.sleep(POLL_INTERVAL_NS, signal);
       [before, confirmations] = [oldest, 0];
       // The connection stays, because it leads to the replica that is behind.
       await this.#read(oldest.key);
     }
+  }
+
+  #countConfirmations(): number {
+    const { lag, renewsConnections } = this.#options;
+    const ofSeries = CONFIRMATIONS_PER_FRESH_READ * lag.findFreshSeriesMax(this.node);
+    return Math.max(renewsConnections ? CONFIRMATIONS : 0, Math.min(ofSeries, CONFIRMATIONS_MAX));
+  }
+
+  /** The further confirmations follow faster, but open connections at the same rate. */
+  async #confirm(key: string, done: number): Promise<boolean> {
+    const { clock, signal, renewsConnections } = this.#options;
+    const intervalNs = done < CONFIRMATIONS ? CONFIRMATION_INTERVAL_NS : POLL_INTERVAL_NS;
+    if (done > 0) await clock.sleep(intervalNs, signal);
+    if (renewsConnections && done % (CONFIRMATION_INTERVAL_NS / intervalNs) === 0)
+      await this.#client[Symbol.asyncDispose]();
+    return this.#read(key);
   }
 
   async readKeys(keys: readonly string[]): Promise<void> {

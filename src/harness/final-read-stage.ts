@@ -139,7 +139,8 @@ function selectReaders({
   needsLeader,
   isDown,
 }: FinalReadStageOptions): readonly NodeId[] {
-  const { voters, leader, roles } = observer.view();
+  const { voters, roles, hasLeader } = observer.view();
+  const leader = hasLeader === true ? observer.leader() : observer.apparentLeader();
   // A follower that gets no final reads must at least respond to probes.
   const isSelected = (node: NodeId): boolean =>
     !needsLeader || leader === undefined || node === leader || observer.status(node) === undefined;

@@ -21,6 +21,8 @@ interface TrackedKey {
   readonly positions: Map<Json, number>;
   /** For each node whose last read was stale, the oldest write that this read missed. */
   readonly missed: Map<NodeId, ConfirmedWrite>;
+  /** For each node, the write of its last miss and the number of fresh reads since then. */
+  readonly lastMiss: Map<NodeId, { readonly write: ConfirmedWrite; freshReads: number }>;
   /** Whether the key may have become absent again. */
   mayBeDeleted: boolean;
 }
@@ -37,6 +39,7 @@ export interface MissedWrite extends ConfirmedWrite {
 export class LagTracker {
   readonly #workload: Pick<Workload, 'effects'>;
   readonly #keys = new Map<string, TrackedKey>();
+  readonly #freshSeries = new Map<NodeId, number>();
   #newestWrite: MissedWrite | undefined;
   #newestReadNs = -Infinity;
   #lag = { ns: 0, atNs: 0 };
@@ -60,11 +63,28 @@ export class LagTracker {
         continue;
       }
       const missed = this.#findMissedWrite(tracked, value, operation);
-      if (missed === undefined) tracked.missed.delete(operation.node);
-      else tracked.missed.set(operation.node, missed);
+      this.#recordRead(tracked, operation.node, missed);
       if (missed !== undefined && setsKeyAge)
         this.#recordLag(invokedNs - missed.confirmedNs, invokedNs);
     }
+  }
+
+  #recordRead(tracked: TrackedKey, node: NodeId, missed: ConfirmedWrite | undefined): void {
+    const last = tracked.lastMiss.get(node);
+    if (missed === undefined) {
+      tracked.missed.delete(node);
+      if (last !== undefined) last.freshReads++;
+      return;
+    }
+    if (last?.write === missed && last.freshReads > this.findFreshSeriesMax(node))
+      this.#freshSeries.set(node, last.freshReads);
+    tracked.missed.set(node, missed);
+    tracked.lastMiss.set(node, { write: missed, freshReads: 0 });
+  }
+
+  /** Returns the largest number of fresh reads between two misses of one write on the node. */
+  findFreshSeriesMax(node: NodeId): number {
+    return this.#freshSeries.get(node) ?? 0;
   }
 
   #findMissedWrite(
@@ -124,7 +144,13 @@ export class LagTracker {
 }
 
 function createTrackedKey(): TrackedKey {
-  return { writes: [], positions: new Map(), missed: new Map(), mayBeDeleted: false };
+  return {
+    writes: [],
+    positions: new Map(),
+    missed: new Map(),
+    lastMiss: new Map(),
+    mayBeDeleted: false,
+  };
 }
 
 function confirmWrite({ writes, positions }: TrackedKey, value: Json, write: ConfirmedWrite): void {

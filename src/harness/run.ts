@@ -329,7 +329,7 @@ class RunSession {
   }
 
   #startClusterObserver(cluster: Cluster): ClusterStatusPoller {
-    const { clock, target, isMeasuring } = this.#options;
+    const { clock, target, isMeasuring, replicasBehind = [] } = this.#options;
     const { membership, spares = [] } = cluster;
     const addLogSize = makeLogSizeAnnotator(this.#options.paths);
     const observer: ClusterStatusPoller = new ClusterStatusPoller({
@@ -342,7 +342,7 @@ class RunSession {
       onlyFollowersDial: target.onlyFollowersDial,
       isMeasuring,
       probe: (node, timeoutNs) => target.probe(cluster.url(node), timeoutNs),
-      record: (event) => this.#logEvent(addLogSize(event)),
+      record: (event) => this.#logEvent(addLogSize(omitProxyRole(event, replicasBehind))),
       pidOf: (node) => cluster.processes?.pid(node),
       damageOf: (node) => cluster.damage?.stateOf(node),
       onProbe: (sample) =>
@@ -684,4 +684,9 @@ function unsupportedFaultError(kind: string, requires: string | undefined): User
     why: `the cluster lacks the capability ${requires ?? 'that they require'}`,
     fix: `remove ${kind} from --nemesis`,
   });
+}
+
+/** A proxy reports the role of its primary, which says nothing about the server of a read. */
+function omitProxyRole(event: ClusterEvent, proxies: readonly string[]): ClusterEvent {
+  return event.type === 'status' && proxies.includes(event.node) ? { ...event, role: null } : event;
 }

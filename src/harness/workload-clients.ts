@@ -195,7 +195,7 @@ export class WorkloadClients {
     end.addEventListener('abort', () => this.#loadMeter.markEnd(clock.now()), { once: true });
     this.#firstUnusedProcess = await runGeneratorOnClients({
       ...ports,
-      ...(renews && { connect: renewConnections(ports.connect, clock, polling.connectionNs) }),
+      ...(renews && { connect: renewConnections(ports, polling, load.concurrency) }),
       recorder: this.#trackInFlight(ports.recorder),
       generator: this.#createFaultAwareGenerator(),
       pace: options.progressTimeoutNs === undefined ? this.#pace : this.#createRelievingPacer(),

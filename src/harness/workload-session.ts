@@ -366,7 +366,10 @@ export class WorkloadSession {
   }
 
   get #doAllReadsNeedLeader(): boolean {
-    const { target, readMode } = this.#options;
+    const { target, readMode, readFrom, hasWeakReads, workload } = this.#options;
+    // The lag of a node that the user does not read from must not enter the results.
+    if (readFrom === 'leader' && (hasWeakReads === true || workload.polling !== undefined))
+      return true;
     return this.#finalReads.every(({ f }) => target.needsLeader?.(f, readMode) === true);
   }
 

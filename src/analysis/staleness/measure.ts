@@ -118,7 +118,7 @@ export function measureStaleness(
     ...(hasLoss ? invalidateAfterLoss(consistency) : consistency),
     missing,
     conflictAgesNs,
-    observations: visibility.observations,
+    observations: visibility.listObservations(),
     unexercised: exposure.listUnexercised(),
   };
 }

@@ -19,7 +19,10 @@ export function findStoppedAgeNs(node: NodeObservations): number | undefined {
     .filter((one) => one.isPending && lastReadNs - one.lastMissNs <= ageOf(one) / 2)
     .toSorted((a, b) => ageOf(b) - ageOf(a))[0];
   if (stalest === undefined) return undefined;
-  const later = episodes.filter(({ confirmedNs }) => confirmedNs >= stalest.confirmedNs);
+  // If each key is read only once, the stalest read is not the first that shows the stop.
+  const later = episodes.filter(
+    (one) => one.confirmedNs >= stalest.confirmedNs || one.invokedNs > newestReturnedNs,
+  );
   if (later.reduce((sum, { misses }) => sum + misses, 0) < STALE_READS_MIN) return undefined;
   const overcome = Float64Array.from(
     episodes.filter(

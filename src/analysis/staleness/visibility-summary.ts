@@ -30,6 +30,8 @@ export interface NodeVisibility extends VisibilityQuantiles {
   readonly resolutionNs: number | null;
   /** The same quantiles, measured to the last read that missed each write. */
   readonly atLeast: VisibilityQuantiles;
+  /** The limits that the reads prove for all writes, including the unobserved ones; null if there is none. */
+  readonly atMost: VisibilityQuantiles;
 }
 
 /** A node whose reads at the end of the history give no upper limit on its staleness. */
@@ -80,6 +82,7 @@ export function summarizeVisibility(
   { behind, roles }: VisibilityContext,
   isIncluded: (acknowledgedNs: number) => boolean = () => true,
 ): readonly NodeVisibility[] {
+  const endNs = Math.max(...nodes.map(({ operationsNs }) => operationsNs.at(-1) ?? -Infinity));
   return sortByName(nodes).map(({ node, writes: all }) => {
     const writes = all.filter(({ acknowledgedNs }) => isIncluded(acknowledgedNs));
     const isBehind = behind.some((one) => one.node === node);
@@ -91,6 +94,11 @@ export function summarizeVisibility(
     // A miss proves its lower bound even if no read followed.
     const leastMaxNs = writes.reduce((max, { leastNs }) => Math.max(max, leastNs), 0);
     const most = summarizeTimes(measured.map(({ mostNs }) => mostNs));
+    // A history may end while its last writes are on their way, for no longer than is usual.
+    const provenNs = writes.flatMap(({ acknowledgedNs, mostNs, isPending }) => {
+      if (mostNs < Infinity && !isPending) return mostNs;
+      return endNs - acknowledgedNs < (most.maxNs ?? -Infinity) ? [] : Infinity;
+    });
     return {
       node,
       role: roles?.get(node ?? '') ?? null,
@@ -102,6 +110,7 @@ export function summarizeVisibility(
       maxNs: most.maxNs === null ? null : Math.max(most.maxNs, leastMaxNs),
       resolutionNs: summarizeTimes(widths).p99Ns,
       atLeast: { ...least, maxNs: writes.length === 0 ? null : leastMaxNs },
+      atMost: summarizeTimes(provenNs),
     };
   });
 }
@@ -120,9 +129,9 @@ export function listMeasuredWrites(
   writes: readonly WriteVisibility[],
   isBehind: boolean,
 ): readonly { readonly leastNs: number; readonly mostNs: number }[] {
-  return writes.flatMap(({ leastNs, mostNs, isPending }) => {
+  return writes.flatMap(({ leastNs, mostNs, isObserved, isPending }) => {
     if (isBehind && isPending) return { leastNs, mostNs: Infinity };
-    return mostNs === undefined ? [] : { leastNs, mostNs };
+    return isObserved ? { leastNs, mostNs } : [];
   });
 }
 

@@ -15,14 +15,17 @@ import type { RegisterVersions } from './versions.ts';
 /** A write is unobserved if its node served more other operations than this between the two bounds. */
 const OPERATIONS_BETWEEN_BOUNDS_MAX = 50;
 const FRESH_SERIES_FACTOR = 2;
+const UNREAD_WRITE = { leastNs: 0, mostNs: Infinity, isObserved: false, isPending: false };
 
 /** What the reads of one node show about one acknowledged write. */
 export interface WriteVisibility {
   readonly acknowledgedNs: number;
   /** The time until the last read that missed the write; 0 if none did. */
   readonly leastNs: number;
-  /** The time until the next read; undefined if no read of the key followed soon. */
-  readonly mostNs: number | undefined;
+  /** The time until the next read of the key; Infinity if none followed. */
+  readonly mostNs: number;
+  /** Whether that read followed soon enough to measure the node, and not the choice of keys. */
+  readonly isObserved: boolean;
   /** Whether the history ends without proof that the node has stopped missing the write. */
   readonly isPending: boolean;
 }
@@ -49,7 +52,8 @@ export interface NodeObservations {
   /** The start and the age of each stale read. */
   readonly staleReadsNs: number[];
   readonly staleAgesNs: number[];
-  /** The start of the node's last measured read. */
+  /** The start of the node's first and last measured read. */
+  firstReadNs: number;
   lastReadNs: number;
   /** The invocation time of the newest write that the node has returned. */
   newestReturnedNs: number;
@@ -59,11 +63,16 @@ export interface NodeObservations {
 export class VisibilityCollector {
   readonly #operationsNs: ReadonlyMap<string | null, Float64Array>;
   readonly #nodes = new Map<string | null, NodeObservations>();
+  /** The acknowledgments of the writes of each register, and the nodes that have read it. */
+  readonly #registers: { acknowledgedNs: number[]; readers: (string | null)[] }[] = [];
 
   constructor(history: Columns) {
     const times = new Map<string | null, number[]>();
+    const silent = new Map(history.nodes.entries());
     for (let row = 0; row < history.size; row++) {
       if (history.returnTime[row] === Infinity) continue;
+      silent.delete(history.node[row] as number);
+      silent.delete(history.servedBy[row] as number);
       getOrCreate(times, endpointOf(history, row), () => []).push(
         history.invokeTime[row] as number,
       );
@@ -71,32 +80,59 @@ export class VisibilityCollector {
     this.#operationsNs = new Map(
       Array.from(times, ([node, ns]) => [node, Float64Array.from(ns).sort()]),
     );
+    // A node on which every operation failed must not drop out of the results.
+    for (const node of silent.values()) this.#observationsOf(node);
   }
 
-  get observations(): readonly NodeObservations[] {
-    return [...this.#nodes.values()];
+  #observationsOf(node: string | null): NodeObservations {
+    return getOrCreate(this.#nodes, node, () => ({
+      node,
+      writes: [],
+      episodes: [],
+      staleReadsNs: [],
+      staleAgesNs: [],
+      operationsNs: this.#operationsNs.get(node) ?? new Float64Array(),
+      firstReadNs: Infinity,
+      lastReadNs: -Infinity,
+      newestReturnedNs: -Infinity,
+    }));
+  }
+
+  /** Omits a node that accepted writes and served only the reads after the last one. */
+  listObservations(): readonly NodeObservations[] {
+    const lastWriteNs = this.#registers
+      .flatMap(({ acknowledgedNs }) => acknowledgedNs)
+      .reduce((max, ns) => Math.max(max, ns), -Infinity);
+    const all = [...this.#nodes.values()];
+    const read = all.filter(
+      ({ operationsNs: [firstNs = Infinity], firstReadNs, episodes }) =>
+        firstNs >= lastWriteNs || firstReadNs < lastWriteNs || episodes.length > 0,
+    );
+    return (read.length === 0 ? all : read).map((one) => {
+      const unread = this.#registers
+        .flatMap(({ acknowledgedNs, readers }) =>
+          readers.includes(one.node) ? [] : acknowledgedNs,
+        )
+        .map((acknowledgedNs) => ({ ...UNREAD_WRITE, acknowledgedNs }));
+      return { ...one, writes: one.writes.concat(unread) };
+    });
   }
 
   addRegister({ versions, late }: Pick<RegisterAnalysis, 'versions' | 'late'>): void {
     if (versions === undefined) return;
     const { table, kind, of } = versions;
     const reads = new Map<string | null, number[]>();
+    const acknowledgedNs: number[] = [];
     for (let row = 0; row < table.size; row++) {
+      if (kind[row] === WRITE_KIND && table.isCompleted(row))
+        acknowledgedNs.push(table.columns.returnTime[row] as number);
       if (kind[row] === READ_KIND && of[row] !== MISSING_INDEX)
         getOrCreate(reads, endpointOf(table.columns, row), () => []).push(row);
     }
+    this.#registers.push({ acknowledgedNs, readers: [...reads.keys()] });
     const stale = Map.groupBy(late, ({ row }) => endpointOf(table.columns, row));
     for (const [node, rows] of reads) {
-      const observed = getOrCreate(this.#nodes, node, () => ({
-        node,
-        writes: [],
-        episodes: [],
-        staleReadsNs: [],
-        staleAgesNs: [],
-        operationsNs: this.#operationsNs.get(node) ?? new Float64Array(),
-        lastReadNs: -Infinity,
-        newestReturnedNs: -Infinity,
-      }));
+      const observed = this.#observationsOf(node);
       const own = { rows, stale: stale.get(node) ?? [] };
       const pendingNs = findPendingMissNs(versions, own);
       observeEpisodes(observed, versions, own, pendingNs);
@@ -147,6 +183,7 @@ function observeEpisodes(
   const { invokeTime, returnTime } = table.columns;
   for (const row of rows) {
     const writtenNs = invokeTime[writer[of[row] as number] as number] ?? -Infinity;
+    observed.firstReadNs = Math.min(observed.firstReadNs, invokeTime[row] as number);
     observed.lastReadNs = Math.max(observed.lastReadNs, invokeTime[row] as number);
     observed.newestReturnedNs = Math.max(observed.newestReturnedNs, writtenNs);
   }
@@ -191,15 +228,16 @@ function observeWrites(
     const fromNs = isMissed ? (invokeTime[miss] as number) : acknowledgedNs;
     const next =
       rows[countValuesBelow(ranks, 1 + (isMissed ? (table.invoke[miss] as number) : acknowledged))];
-    const untilNs = next === undefined ? undefined : (invokeTime[next] as number);
+    const untilNs = next === undefined ? Infinity : (invokeTime[next] as number);
     const isObserved =
-      untilNs !== undefined &&
+      next !== undefined &&
       countValuesBelow(operationsNs, untilNs) - countValuesBelow(operationsNs, fromNs) <=
         OPERATIONS_BETWEEN_BOUNDS_MAX;
     writes.push({
       acknowledgedNs,
       leastNs: fromNs - acknowledgedNs,
-      mostNs: isObserved ? untilNs - acknowledgedNs : undefined,
+      mostNs: untilNs - acknowledgedNs,
+      isObserved,
       isPending: isMissed && fromNs === pendingNs,
     });
   }

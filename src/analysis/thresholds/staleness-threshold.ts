@@ -88,7 +88,7 @@ function evaluateAges(
   return resultOf({ why: `${reads} could not be measured and may break the limit` });
 }
 
-/** The slowest node decides. A limit between the two bounds is neither met nor broken. */
+/** The slowest node decides. A limit between the bounds of the reads is neither met nor broken. */
 function evaluateVisibility(
   { statistic }: StalenessMetric,
   staleness: StalenessReport,
@@ -100,9 +100,7 @@ function evaluateVisibility(
   const valueOf = (one: VisibilityQuantiles): number | null => one[`${statistic}Ns`];
   const leastNs = Math.max(...nodes.map(({ atLeast }) => valueOf(atLeast) ?? 0));
   const [mostNs, place] = [valueOf(slowest), slowest.node === null ? '' : ` on ${slowest.node}`];
-  const [ofLeast, ofMost] = [resultOf(leastNs), resultOf(mostNs ?? Infinity)];
-  const unmeasured = countUnmeasuredReads(staleness);
-  const isDecided = ofLeast.kept === ofMost.kept && !(ofMost.kept && unmeasured > 0);
+  const ofLeast = resultOf(leastNs);
   if (mostNs === null) {
     const why =
       slowest.writes === 0
@@ -110,13 +108,24 @@ function evaluateVisibility(
         : `${plural(slowest.neverVisible, 'write')} never became visible${place}`;
     return { ...resultOf({ why }), ...(ofLeast.kept && { isUnproven: true }) };
   }
+  const ofMost = resultOf(mostNs);
   const result = { ...ofMost, shown: `${ofMost.shown}${place}` };
-  if (isDecided) return result;
-  const doubt =
-    ofLeast.kept === ofMost.kept
-      ? `${plural(unmeasured, 'read')} could not be measured`
-      : `the reads show only that it is at least ${formatMeasuredValue({ ...result, value: leastNs })}`;
-  return { ...withNote(result, doubt), kept: false, isUnproven: true };
+  const doubt = (text: string): ThresholdResult => ({
+    ...withNote(result, text),
+    kept: false,
+    isUnproven: true,
+  });
+  if (ofLeast.kept !== ofMost.kept) {
+    const least = formatMeasuredValue({ ...result, value: leastNs });
+    return doubt(`the reads show only that it is at least ${least}`);
+  }
+  if (!result.kept) return result;
+  const unmeasured = countUnmeasuredReads(staleness);
+  if (unmeasured > 0) return doubt(`${plural(unmeasured, 'read')} could not be measured`);
+  const open = nodes.find(({ atMost }) => !resultOf(valueOf(atMost) ?? Infinity).kept);
+  if (open === undefined) return result;
+  const reader = open.node ?? 'the store';
+  return doubt(`no read on ${reader} shows that the other writes were visible within the limit`);
 }
 
 function lacksTimes(statistic: string): MetricValueOrReason {

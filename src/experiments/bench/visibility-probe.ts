@@ -141,7 +141,7 @@ interface PolledNodes {
 }
 
 function pollNodes(
-  { run, clock }: VisibilityProbeOptions,
+  { run }: VisibilityProbeOptions,
   { ports, primary, nodes, end }: PolledNodes,
 ): Promise<number> {
   const polling = defined(visibility.polling, 'the workload does not poll');
@@ -156,7 +156,7 @@ function pollNodes(
   return runGeneratorOnClients({
     ...ports,
     ...(run.target.hasCostlyClients !== true && {
-      connect: renewConnections(ports.connect, clock, polling.connectionNs),
+      connect: renewConnections(ports, polling, concurrency),
     }),
     generator: visibility.generator(load, makeRandom(run.seed)),
     pace: createClosedLoopPacer(),

@@ -64,7 +64,7 @@ export async function renderStoredStalePage(directory: string): Promise<string> 
       store?.endpoints.length
         ? `Endpoints: ${store.endpoints.map((url, i) => `n${i + 1} ${url}`).join(', ')}`
         : undefined,
-      `Measured ${formatUtcMinute(startedAt)} UTC${store ? ` in ${subject}` : ''}; exit ${exit}, ${exitCodeName(exit)}.`,
+      `Measured ${formatUtcMinute(startedAt)} UTC${store ? ` in ${subject}` : ''}; gong stale exited with ${exit}, ${exitCodeName(exit)}.`,
       ...notes,
     ],
     sections: [

@@ -73,7 +73,7 @@ export class LogicalClient implements AsyncDisposable {
   #getConnection(node: NodeId): Client {
     const known = this.#clients.get(node);
     if (known !== undefined) return known;
-    const client = this.#ports.connect(node);
+    const client = this.#ports.connect(node, this.#process);
     this.#clients.set(node, client);
     return client;
   }

@@ -33,7 +33,7 @@ export interface ClientDependencies {
   readonly clock: Clock;
   readonly recorder: OperationRecorder;
   /** Creates a connection to a node. The connection opens during its first operation. */
-  readonly connect: (node: NodeId) => Client;
+  readonly connect: (node: NodeId, process: number) => Client;
   /** How long one operation may take, in nanoseconds. */
   readonly deadlineNs: number;
   /** A client's pause after a `fail`, which keeps a closed loop from flooding a failing node. */

@@ -29,6 +29,7 @@ export class LaggingStore {
   #connections = 0;
   /** Returns true for an acknowledged write that the store discards. */
   dropsWrite: (nowNs: number) => boolean = () => false;
+  isDown: (node: string, nowNs: number) => boolean = () => false;
   reportsRoles = true;
 
   /** @param endpoints - the servers behind each endpoint, which get its connections in turn */
@@ -89,10 +90,12 @@ export class LaggingStore {
 
   #apply(node: string, { f, key = '', value }: Invocation, replay: Replay): Completion {
     const [nowNs, versions] = [this.#clock.now(), getOrCreate(this.#versions, key, () => [])];
+    if (this.isDown(node, nowNs)) return { type: 'fail', error: 'the node is down' };
+    const appliedNs = replay(nowNs);
     if (f === 'read')
       return {
         type: 'ok',
-        value: versions.findLast(({ atNs }) => atNs <= replay(nowNs))?.value ?? null,
+        value: versions.findLast(({ atNs }) => atNs <= appliedNs)?.value ?? null,
       };
     if (node !== 'n1') return { type: 'fail', error: 'the node is read-only' };
     if (!this.dropsWrite(nowNs)) versions.push({ value, atNs: nowNs });

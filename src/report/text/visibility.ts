@@ -31,9 +31,14 @@ export function describeVisibility({
   const lagging = measured.filter(({ missed }) => missed > 0);
   const current = measured.filter(({ missed }) => missed === 0);
   const places = current.flatMap((one) => (one.node === null ? [] : formatNodeWithRole(one)));
+  const unread = visibility.filter(
+    ({ node, writes, unobserved }) =>
+      writes === 0 && unobserved > 0 && !behind.some((one) => one.node === node),
+  );
   return [
     ...stopped,
     ...lagging.map(describeTimes),
+    ...unread.map((one) => `no write was observed on ${formatNodeWithRole(one)}`),
     ...(current.length === 0
       ? []
       : [`no read${places.length === 0 ? '' : ` on ${places.join(', ')}`} missed a write`]),
@@ -43,7 +48,8 @@ export function describeVisibility({
 function describeTimes(one: NodeVisibility): string {
   const [p50, p99, max] = [one.p50Ns, one.p99Ns, one.maxNs].map((ns) => formatDuration(ns ?? 0));
   const place = one.node === null ? '' : ` on ${formatNodeWithRole(one)}`;
-  return `99 % of the writes were visible${place} after ${p99}; median ${p50}, maximum ${max}`;
+  const writes = one.unobserved > one.writes / 100 ? `${one.writes} observed writes` : 'writes';
+  return `99 % of the ${writes} were visible${place} after ${p99}; median ${p50}, maximum ${max}`;
 }
 
 /** Returns no line if `describeVisibility` has none with a time. */
@@ -55,10 +61,17 @@ export function describeResolution({
   );
   if (measured.length === 0) return [];
   const resolution = formatDuration(Math.max(...measured.map((one) => one.resolutionNs ?? 0)));
-  const unobserved = Math.max(...measured.map((one) => one.unobserved));
-  const omitted =
-    unobserved === 0 ? '' : `; no read followed ${plural(unobserved, 'write')} soon enough`;
-  return [`resolution ${resolution}: a write may have become visible that much earlier${omitted}`];
+  const unobserved = measured.flatMap((one) =>
+    one.unobserved === 0
+      ? []
+      : `${one.unobserved} of ${one.writes + one.unobserved} on ${one.node ?? 'the store'}`,
+  );
+  return [
+    `resolution ${resolution}: a write may have become visible that much earlier`,
+    ...(unobserved.length === 0
+      ? []
+      : [`writes left out because no read of their key followed soon: ${unobserved.join(', ')}`]),
+  ];
 }
 
 export function buildVisibilityTable({
@@ -76,8 +89,9 @@ export function buildVisibilityTable({
 
 export function formatVisibility(
   ns: number | null,
-  { neverVisible }: Pick<NodeVisibility, 'neverVisible'>,
+  { neverVisible, missed }: Pick<NodeVisibility, 'neverVisible' | 'missed'>,
 ): string {
-  if (ns !== null) return formatDuration(ns);
+  // Without a miss, the figure is only the time until the next read.
+  if (ns !== null) return `${missed === 0 ? '≤ ' : ''}${formatDuration(ns)}`;
   return neverVisible > 0 ? 'never' : '-';
 }
