@@ -20,6 +20,7 @@ import type { LiveHistoryChecker } from '../judge/live-checker.ts';
 import { needsOf, WHOLE_HISTORY_CHECKS } from './table.ts';
 import { judgeRunHistory } from './whole-history.ts';
 import { InvariantJudge } from '../invariants/run-judge.ts';
+import { judgeFile } from '../judge/judge.ts';
 
 /**
  * Starts checking the history of a run while it is written. `analyzeHistory` interprets the finished run
@@ -27,7 +28,7 @@ import { InvariantJudge } from '../invariants/run-judge.ts';
  */
 export function startRunJudge(
   path: string,
-  run: RunCheckSettings & { readonly hasModel?: boolean },
+  run: RunCheckSettings & { readonly hasModel?: boolean; readonly hasOneKey?: boolean },
   options: IsolationJudgeOptions,
 ): LiveHistoryChecker {
   const [mode, { model }] = [chooseRunModelOrIsolation(run), run];
@@ -38,12 +39,17 @@ export function startRunJudge(
   const startModel = () => new BackgroundJudge({ path, model, isWatching, note });
   if (needsOf(run).hasInvariants === true)
     return new InvariantJudge(path, model, run.hasModel === true ? startModel() : undefined);
-  if (check === undefined) return startModel();
-  return {
-    violated: new AbortController().signal,
-    verdict: (limits) => judgeRunHistory({ ...check, model }, path, limits),
-    [Symbol.asyncDispose]: async () => {},
-  };
+  if (check !== undefined)
+    return deferCheck((limits) => judgeRunHistory({ ...check, model }, path, limits));
+  // No key ends before the run does, so a live check would only hold every operation in memory.
+  if (run.hasOneKey !== true || isWatching) return startModel();
+  return deferCheck(
+    async (limits) => (await judgeFile(path, { ...limits, model, isHinting: false })).verdict,
+  );
+}
+
+function deferCheck(verdict: LiveHistoryChecker['verdict']): LiveHistoryChecker {
+  return { violated: new AbortController().signal, verdict, [Symbol.asyncDispose]: async () => {} };
 }
 
 /** The part of a check that relates its violations to the run. */

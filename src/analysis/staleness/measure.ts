@@ -175,9 +175,10 @@ class ReadStalenessTotals {
       this.#readsByNode.set(name, (this.#readsByNode.get(name) ?? 0) + 1);
     }
     if (times !== undefined) {
-      const staleRows = new Set(late.map(({ row }) => row));
+      const staleRows = new Uint8Array(table.size);
+      for (const { row } of late) staleRows[row] = 1;
       forEachReadAfterWrite(versions, times, (row, sinceWriteNs) => {
-        const [name, isStale] = [serverOf(row), staleRows.has(row)];
+        const [name, isStale] = [serverOf(row), staleRows[row] === 1];
         this.#histogramOf(null).record(sinceWriteNs, isStale);
         if (name !== null) this.#histogramOf(name).record(sinceWriteNs, isStale);
       });

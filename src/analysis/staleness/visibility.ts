@@ -163,9 +163,9 @@ function findPendingMissNs(
 ): number | undefined {
   const last = stale.at(-1);
   if (last === undefined) return undefined;
-  const positions = stale.flatMap(({ row, newer }) =>
-    newer === last.newer ? countValuesBelow(rows, row) : [],
-  );
+  const positions = stale
+    .filter(({ newer }) => newer === last.newer)
+    .map(({ row }) => countValuesBelow(rows, row));
   const freshMax = positions.reduce(
     (max, at, i) => Math.max(max, at - (positions[i - 1] ?? at) - 1),
     0,
@@ -217,7 +217,7 @@ function observeWrites(
     missFrom.set(invokedBefore[of[row] as number] as number, row);
     missOf.set(newer, row);
   }
-  const ranks = rows.map((row) => table.invoke[row] as number);
+  const ranks = Int32Array.from(rows).map((row) => table.invoke[row] as number);
   let lastMiss = MISSING_INDEX;
   for (let row = 0; row < table.size; row++) {
     lastMiss = Math.max(lastMiss, missFrom.get(row) ?? MISSING_INDEX);

@@ -43,6 +43,10 @@ test.each([
   ['staleness(max) < 1h', true, '13.0 s', 'w1 w2? r2 r1 final r1*6 r2'],
   ['staleness(max) < 1ms', true, '0 ns', 'w1 w2? final r1*5'],
   ['versions(max) < 9', false, 'stopped advancing', 'c1 c2 r1 c3 final r1*5'],
+  ['staleness(max) < 1h', false, 'stopped advancing', 'w1@a r0@a w1@b r0@b w1@c r0@c'],
+  ['visibility(max) < 9s', true, '1.00 s', 'w1@a r1@a w1@b r1@b w1@c r1@c'],
+  ['visibility(max) < 9s', false, 'no read', 'w1@a r0@a w1@b r1@b w1@c r1@c'],
+  ['visibility(max) < 9s', false, 'no read', 'w1@a w1@b r1@b w1@c r1@c'],
   ['versions(max) < 9', true, '2', 'c1 c2 r1 c3 final r1*5 r3'],
 ])('the threshold %s holds: %s, %s', (text, kept, shown, steps) => {
   expect(evaluate(text, measureSteps(steps))).toMatchObject({

@@ -128,6 +128,7 @@ export async function recordRun(context: RunContext): Promise<RecordedRun> {
       allow,
       check: workload.check,
       hasModel: workload.lacksModel !== true,
+      hasOneKey: workload.polling !== undefined,
     };
     return checkers.use(startRunJudge(history, settings, options));
   };

@@ -22,7 +22,7 @@ export function measureEvents(
 }
 
 /**
- * Measures a sequential history with one event per second. `w1` writes 1, `r1` reads 1, and `c2` is
+ * Measures a sequential history with one event per second. `w1` writes 1, `r1` reads 1, `r0` reads null, and `c2` is
  * a compare-and-set from 1 to 2. The suffix `?` omits the response, `@b` names a key, and `*5`
  * repeats the step. The final reads follow the word `final`.
  */
@@ -43,7 +43,7 @@ function parseSteps(word: string): readonly (Step | 'final')[] {
       ? { f: 'write', input: value }
       : { f: 'cas', input: [value === 1 ? null : value - 1, value] };
   const step: Step = {
-    ...(f === 'r' ? { f: 'read', output: value } : mutation),
+    ...(f === 'r' ? { f: 'read', output: value === 0 ? null : value } : mutation),
     key,
     type: unknown === undefined ? 'ok' : 'info',
   };
