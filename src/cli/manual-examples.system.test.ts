@@ -28,7 +28,7 @@ const ROOT = path.resolve(import.meta.dirname, '../..');
 /**
  * Each block of commands runs unchanged in its own shell, with these exceptions:
  *
- * - `gong run`, `test`, `hunt`, `nightly`, `compare`, `sweep`, `bench`, `target fetch` and `stale --read-modes` get
+ * - `gong run`, `test`, `hunt`, `nightly`, `compare`, `sweep`, `bench`, `target fetch` and `stale` without a file get
  *   `--dry-run`, so they are parsed and planned but start nothing. `gong init` skips its first run.
  * - Commands with `--compose` do not run. The scenario `compose` covers them.
  * - `gong sim --seeds` skips the corpus, and `gong serve` only prints its help.
@@ -42,10 +42,12 @@ const ROOT = path.resolve(import.meta.dirname, '../..');
 const SHELL_PRELUDE = `
 gong() {
   case "$*" in *--compose*) return ;; esac
+  local scheme=$(case "$*" in *redis*) echo redis ;; *) echo postgres ;; esac)
+  local -x WRITER_URL=$scheme://127.0.0.1:1 READER_URL=$scheme://127.0.0.1:2 PROXY_URL=$scheme://127.0.0.1:3
   case $1 in
     run | test | hunt | nightly | compare | sweep | bench) "$NODE" "$GONG" "$@" --dry-run ;;
     init) "$NODE" "$GONG" "$@" --no-check ;;
-    stale) "$NODE" "$GONG" "$@" $(case "$*" in *--read-modes*) echo --dry-run ;; esac) ;;
+    stale) "$NODE" "$GONG" "$@" $(case "$*" in *--read-modes* | *--target*) echo --dry-run ;; esac) ;;
     serve) "$NODE" "$GONG" "$@" --help ;;
     target) "$NODE" "$GONG" "$@" $([ "$2" = fetch ] && echo --dry-run) ;;
     sim) "$NODE" "$GONG" "$@" $(case "$*" in *--seeds*) echo --no-corpus ;; esac) ;;
@@ -172,7 +174,9 @@ async function checkPage(page: string): Promise<readonly string[]> {
     const { code, stdout, stderr } = await run(commands);
     if (code !== 0) problems.push(`${location} exited with ${String(code)}: ${stderr}`);
     // A dry run does not print the output of a real run.
-    const isPlanned = commands.some((command) => /gong (run|test|hunt|bench)\b/.test(command));
+    const isPlanned = commands.some((command) =>
+      /gong (run|test|hunt|bench|stale --target)\b/.test(command),
+    );
     printed = isPlanned ? undefined : withoutTime(stdout);
   }
   return problems;

@@ -12,7 +12,7 @@ export const target = {
   connect: (_, { settings }) => ({ async invoke({ f, key, value }) {
     await new Promise((resolve) => setTimeout(resolve, 1));
     const sum = (sums.get(key) ?? 0) + (f === 'write' ? value : 0);
-    if (settings.bug !== 'forgets' || sum < 20) sums.set(key, sum);
+    if (settings.bug !== 'forgets' || sum < 3) sums.set(key, sum);
     return f === 'write' || settings.bug === 'silent' ? { type: 'ok' } : { type: 'ok', value: String(sum) };
   } }),
 };`;
