@@ -14,7 +14,7 @@ function replicate(key, body) {
   );
 }
 
-createServer(async (request, response) => {
+async function serve(request, response) {
   const { method, url: key } = request;
   if (method !== 'POST') requests++;
   if (method === 'GET') return response.end(key === '/role' ? role : (values.get(key) ?? 'null'));
@@ -23,6 +23,10 @@ createServer(async (request, response) => {
   values.set(key, body);
   if (method === 'PUT') replicate(key, body);
   return response.end();
+}
+
+createServer((request, response) => {
+  serve(request, response).catch(() => response.destroy());
 }).listen(Number(port), '127.0.0.1');
 
 setInterval(() => {
