@@ -28,23 +28,27 @@ export interface HuntOptions
       shrink: boolean;
     }> {}
 
+type LoadOptions = Optional<{
+  operations: string;
+  connections: Count;
+  workers: Count;
+  warmup: string;
+  keys: Count;
+  distribution: 'uniform' | 'zipfian' | 'latest' | 'hotspot';
+  valueSize: string;
+  allNodes: boolean;
+  knee: string;
+  maxErrorRate: string;
+}>;
+
 /** The flags of `gong bench`, in camel case. */
 export interface BenchOptions
   extends
     TableOptions<NamesIn<'bench'> | 'workload' | 'duration' | 'rate' | 'threshold'>,
+    LoadOptions,
     CallControl,
     Optional<{
-      operations: string;
-      connections: Count;
-      workers: Count;
-      warmup: string;
       repeat: Count;
-      keys: Count;
-      distribution: 'uniform' | 'zipfian';
-      valueSize: string;
-      allNodes: boolean;
-      knee: string;
-      maxErrorRate: string;
       shard: string;
       startAt: Count;
       commit: string;
@@ -55,6 +59,7 @@ export interface BenchOptions
 export interface CompareOptions
   extends
     TableOptions<Exclude<NamesIn<'series'>, 'endpoints'>>,
+    LoadOptions,
     CallControl,
     Optional<{
       /** Two directories with stored results, instead of new runs. */

@@ -59,7 +59,7 @@ export interface TableCell {
 
 export interface TableColumn {
   readonly title: string;
-  /** Numbers are aligned to the right and never wrap. */
+  /** Numbers are aligned to the right, and wrap only with an interval. */
   readonly isNumeric?: boolean;
   readonly isHtmlOnly?: boolean;
 }

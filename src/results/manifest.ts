@@ -53,6 +53,8 @@ export interface Manifest {
   readonly model: string;
   /** The isolation level for transactions. Absent if the run is checked for linearizability. */
   readonly isolation?: IsolationLevel;
+  /** The level at which the clients' operations ran, if the store has levels. */
+  readonly clientIsolation?: string | undefined;
   /** The anomalies that `--allow` tolerated at that level. */
   readonly allow?: readonly string[];
   /** The anomalies that the target documents. Absent in older runs. */

@@ -135,7 +135,7 @@ export function listMeasuredWrites(
   });
 }
 
-function summarizeTimes(timesNs: readonly number[]): VisibilityQuantiles {
+export function summarizeTimes(timesNs: readonly number[]): VisibilityQuantiles {
   const sorted = Float64Array.from(timesNs).sort();
   const quantile = (share: number): number | null => {
     const ns = sorted[Math.ceil(share * sorted.length) - 1] ?? Infinity;

@@ -20,10 +20,11 @@ export interface CenterEstimate {
  * and gets the mean. A larger one gets the 20 % trimmed mean and its Winsorized standard error, on
  * which a single outlier has no influence.
  *
+ * @param isRounded - whether the caller widens the interval by the rounding that makes values equal
  * @see Tukey & McLaughlin 1963, Less vulnerable confidence and significance procedures for location
  *   based on a single sample: trimming/Winsorization 1
  */
-export function estimateCenter(values: readonly number[]): CenterEstimate {
+export function estimateCenter(values: readonly number[], isRounded = false): CenterEstimate {
   const sorted = values.toSorted((a, b) => a - b);
   const isRobust = sorted.length >= ROBUST_SAMPLES_MIN;
   const trimmed = isRobust ? Math.floor(TRIMMED_SHARE * sorted.length) : 0;
@@ -31,7 +32,7 @@ export function estimateCenter(values: readonly number[]): CenterEstimate {
   const [min = NaN, max = NaN] = [kept[0], kept.at(-1)];
   const value = mean(kept);
   // Equal values come from a discrete metric, such as a count, which is not normal.
-  if (sorted.length < INTERVAL_SAMPLES_MIN || (!isRobust && min === max))
+  if (sorted.length < INTERVAL_SAMPLES_MIN || (!isRobust && !isRounded && min === max))
     return { value, standardError: 0, degreesOfFreedom: 0 };
   const winsorized = sorted.map((one) => Math.min(max, Math.max(min, one)));
   const middle = mean(winsorized);
@@ -78,6 +79,6 @@ export function median(values: readonly number[]): number | null {
   return low === undefined || high === undefined ? null : (low + high) / 2;
 }
 
-function mean(values: readonly number[]): number {
+export function mean(values: readonly number[]): number {
   return values.reduce((sum, one) => sum + one, 0) / values.length;
 }

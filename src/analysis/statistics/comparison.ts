@@ -25,6 +25,8 @@ export interface ComparisonOptions {
   readonly isFixedSample?: boolean;
   /** The measurement resolution. Smaller values are raised to it, so that 0 has a logarithm. */
   readonly floor?: number;
+  /** A true value may exceed the measured one by this share. The interval includes that error. */
+  readonly resolution?: number | undefined;
 }
 
 export interface PairedComparisonResult {
@@ -65,17 +67,22 @@ export function comparePairs(
   pairs: readonly MeasurementPair[],
   options: ComparisonOptions,
 ): PairedComparisonResult {
-  const { alpha = SIGNIFICANCE_LEVEL, floor = 0, isFixedSample = false } = options;
+  const { alpha = SIGNIFICANCE_LEVEL, floor = 0, isFixedSample = false, resolution = 0 } = options;
   const ratios = pairs.slice(0, INTERIM_ANALYSES_MAX).map((pair) => logRatio(pair, floor));
   const level = isFixedSample ? alpha : significanceLevelAt(ratios.length, alpha);
-  return classifyLogRatio(estimateCenter(ratios), pairs.length, level, options.precision);
+  const center = estimateCenter(ratios, resolution > 0);
+  return classifyLogRatio(center, pairs.length, level, options.precision, resolution);
 }
 
 /** Compares two independent samples of fixed size. `pairs` is the size of the smaller sample. */
 export function compareSamples(
   base: readonly number[],
   other: readonly number[],
-  { precision, alpha = SIGNIFICANCE_LEVEL, floor = 0 }: Omit<ComparisonOptions, 'isFixedSample'>,
+  {
+    precision,
+    alpha = SIGNIFICANCE_LEVEL,
+    floor = 0,
+  }: Omit<ComparisonOptions, 'isFixedSample' | 'resolution'>,
 ): PairedComparisonResult {
   const center = (values: readonly number[]): CenterEstimate =>
     estimateCenter(values.map((value) => logRatio({ base: 1, other: Math.max(value, floor) }, 0)));
@@ -88,11 +95,12 @@ function classifyLogRatio(
   pairs: number,
   level: number,
   precision: number,
+  resolution = 0,
 ): PairedComparisonResult {
   const { value } = center;
   const ratio = pairs === 0 ? null : Math.exp(value);
-  const width = intervalHalfWidth(center, level);
-  if (width === undefined)
+  const sampled = intervalHalfWidth(center, level);
+  if (sampled === undefined)
     return {
       pairs,
       ratio,
@@ -102,6 +110,7 @@ function classifyLogRatio(
       isDone: false,
       pairsLeft: null,
     };
+  const width = sampled + Math.log1p(resolution);
   const tolerance = Math.log1p(precision);
   const answer = classifyRatioInterval(value - width, value + width, tolerance);
   const wanted = targetHalfWidth(value, answer, tolerance);

@@ -2,6 +2,7 @@ import { LatencyHistogram, type LatencySummary, type SpectrumPoint } from './lat
 import type { LoadTimeSeries } from './load-series.ts';
 import { errorRateOf, type OperationCounts, sumCounts } from './operation-counts.ts';
 import type { NodeVisibility } from '../staleness/report.ts';
+import type { VisibilityQuantiles } from '../staleness/visibility-summary.ts';
 
 export interface ResourceUse {
   /** CPU seconds per second, so 1 is one full core. */
@@ -43,9 +44,9 @@ export interface LoadMeasurement extends OperationCounts {
   /** This field and the time series are absent in older results. */
   readonly spectrum?: readonly SpectrumPoint[];
   readonly series?: LoadTimeSeries;
-  /** For a YCSB or custom workload: the latency of each operation type, such as `insert`. */
+  /** For a mix or a custom workload: the latency of each operation type, such as `insert`. */
   readonly latencyByType?: Readonly<Record<string, LatencySummary>>;
-  /** For a custom workload: the outcomes of each function. */
+  /** For the same loads: the outcomes of each function. */
   readonly functions?: Readonly<Record<string, OperationCounts & { readonly histogram: string }>>;
   /** In an open loop: the part of the latency that the load generator's timers have added. */
   readonly startDelay?: LatencySummary;
@@ -75,6 +76,8 @@ export interface LoadMeasurement extends OperationCounts {
   readonly leaderChanged: boolean;
   /** For a store with replicas: the visibility of a probe's writes during the measurement. */
   readonly visibility?: readonly NodeVisibility[];
+  /** The ages of that probe's reads, with 0 for a fresh read. */
+  readonly staleness?: VisibilityQuantiles;
 }
 
 /** Why a rate did not satisfy a bound. `backlog`: operations completed more slowly than they were due. */
@@ -111,7 +114,7 @@ export function deriveFigures(
   };
 }
 
-/** Returns a measurement for each function of a custom workload, with the function as its operation. */
+/** Returns a measurement for each function of a load, with the function as its operation. */
 export function splitByFunction(one: LoadMeasurement): readonly LoadMeasurement[] {
   return Object.entries(one.functions ?? {}).map(([operation, { histogram, ...counts }]) => ({
     ...one,

@@ -11,6 +11,7 @@ import { executeExperiment } from '../execute.ts';
 import { listOptionsIn } from '../../lib/options/values.ts';
 import { addFlags, readGivenOptions } from '../../lib/options/command-line.ts';
 import { OUTPUT_HEADING } from '../../lib/options/help-groups.ts';
+import { addLoadFlags } from '../load-flags.ts';
 
 export function addCompareCommand(context: CommandContext): void {
   const { program, argv, perform, setExit } = context;
@@ -30,8 +31,8 @@ export function addCompareCommand(context: CommandContext): void {
     )
     .option(
       '--metric <name>',
-      'metric that decides the comparison, such as p50, p99(read), rate, unavailable or ' +
-        'leaderless (default: p50; unavailable with faults)',
+      'metric that decides the comparison, such as p50, p99(read), rate, visibility(p99), unavailable or ' +
+        'leaderless (default: p50; unavailable with faults; rate or knee with the load of a benchmark)',
     )
     .option('--precision <share>', 'smallest relative difference to detect, from 0.5% to 50%', '5%')
     .option('--sequential', SEQUENTIAL_HELP)
@@ -58,7 +59,7 @@ export function addCompareCommand(context: CommandContext): void {
     .optionsGroup(OUTPUT_HEADING)
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP);
-  addFlags(compare, listOptionsIn('series'));
+  addFlags(addLoadFlags(compare, 'series'), listOptionsIn('series'));
   const endpointLists: string[] = [];
   compare.on('option:endpoints', (list: string) => endpointLists.push(list));
   compare.action(async (directories: readonly string[], flags: CompareFlags) => {

@@ -3,7 +3,7 @@ import { TOLERABLE_ANOMALIES } from '../../analysis/judge/allow-flag.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import { namedWorkloads } from '../../../workloads/index.ts';
 import { KEY_DISTRIBUTIONS } from '../../experiments/bench/load/keys.ts';
-import { YCSB_WORKLOADS } from '../../experiments/bench/load/ycsb.ts';
+import { YCSB_WORKLOADS } from '../../experiments/bench/load/mix.ts';
 import { RECIPES } from '../../clusters/docker/images/recipes.ts';
 import { READ_ROUTING_MODES } from '../../harness/interpreter/placement.ts';
 import { SIMULATED_WORKLOADS } from '../../sim/search/workloads.ts';
@@ -58,17 +58,19 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
     'check --allow': TOLERABLE_ANOMALIES,
     'compare --metric': ['p50', 'p99', 'cpu', 'rate', 'unavailable', 'leaderless', 'elections'],
     'bench --defect': [...DEFECTS.keys(), ...CLIENT_BUGS.keys()],
-    'bench --operations': [
+    '--operations': [
       'write',
       'read',
       'reads',
       'mixed:90/10',
+      'insert',
+      'scan',
       'cas',
       'txn',
       ...YCSB_WORKLOADS.keys(),
       ...readModes.map((mode) => `read:${mode}`),
     ],
-    'bench --distribution': KEY_DISTRIBUTIONS,
+    '--distribution': KEY_DISTRIBUTIONS,
     'bench --set': settings
       .filter((name) => !name.startsWith('workload.'))
       .map((name) => `${name}=`),

@@ -12,6 +12,7 @@ import { executeExperiment } from '../execute.ts';
 import { DEFAULT_RUN_FLAGS, listOptionsIn } from '../../lib/options/values.ts';
 import { addFlags, readGivenOptions } from '../../lib/options/command-line.ts';
 import { OUTPUT_HEADING } from '../../lib/options/help-groups.ts';
+import { addLoadFlags } from '../load-flags.ts';
 
 export function addSweepCommand(context: CommandContext): void {
   const { program, perform, argv, setExit } = context;
@@ -33,7 +34,7 @@ export function addSweepCommand(context: CommandContext): void {
     .option('--repeat <n>', 'number of runs per combination', '3')
     .option(
       '--metric <name>',
-      'metric that decides the winner, as in gong compare (default: p50; unavailable with faults)',
+      'metric that decides the winner, as in gong compare (default: p50; unavailable with faults; rate or knee with the load of a benchmark)',
     )
     .option('--sequential', SEQUENTIAL_HELP)
     .option('--simultaneous', SIMULTANEOUS_HELP)
@@ -51,7 +52,7 @@ export function addSweepCommand(context: CommandContext): void {
     .optionsGroup(OUTPUT_HEADING)
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP);
-  addFlags(sweep, listOptionsIn('series'));
+  addFlags(addLoadFlags(sweep, 'series'), listOptionsIn('series'));
   sweep.action(async (flags: SweepFlags) => {
     const { runSweepCommand } = await import('../../experiments/sweep/sweep.ts');
     const request = { flags, options: readGivenOptions(sweep), argv, perform };

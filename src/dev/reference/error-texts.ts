@@ -425,7 +425,7 @@ export const ERROR_TEXTS: ErrorTexts = {
   E297: ['the site would overwrite a file that Gong did not write or that has changed'],
   E298: ['gong serve cannot listen on its port'],
   E310: [
-    'gong bench got an unknown operation, or a workload that is not a file',
+    'the load of a benchmark has an unknown operation, or a workload that it cannot use',
     'choose --operations from gong bench --help, or pass a file such as --workload ./seats.ts',
   ],
   E311: ['the target does not support an operation of --operations'],
@@ -888,5 +888,12 @@ export const ERROR_TEXTS: ErrorTexts = {
     'pass a run directory, or convert the history with gong convert',
   ],
   E980: ['Gong cannot start nodes on Windows', 'run Gong in WSL 2'],
+  E981: ['a YCSB workload file was passed to a command that checks a workload'],
+  E982: ['a YCSB workload file has an invalid value, or is not for the core workload'],
+  E983: [
+    'a comparison with the load of a benchmark has an option that only runs take, such as faults',
+    'remove that option, or the options that select the load',
+  ],
+  E984: ['a comparison has several mixes or several numbers of connections'],
   E970: ['this machine cannot trace nodes, which clock faults need', 'run gong doctor'],
 };

@@ -2,11 +2,11 @@ import { copyFile, mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperationCounter, sumCounts } from '../../analysis/statistics/operation-counts.ts';
 import { systemClock } from '../../harness/system-clock.ts';
-import { EXIT } from '../../lib/exit-codes.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import { markVacuousVerdictUnknown } from '../../results/nothing-proved.ts';
-import { gitRevision, type Manifest } from '../../results/manifest.ts';
+import { gitRevision } from '../../results/manifest.ts';
 import { type RunPaths, runPaths } from '../../results/paths.ts';
 import { BENCH_SUITE_NAME } from '../../results/run-dir.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
@@ -19,7 +19,12 @@ import { describeDocumentedAnomalies } from '../run/system.ts';
 import { formatPlantedBugWarning } from '../run/text.ts';
 import type { RunProgressDisplay } from '../run/view.ts';
 import type { Shard } from '../sweep/matrix.ts';
-import { type BenchConfig, type BenchFlags, readBenchConfig } from './config.ts';
+import {
+  type BenchConfig,
+  type BenchFlags,
+  benchSettingsForManifest,
+  readBenchConfig,
+} from './config.ts';
 import { BENCH_SCHEMA_VERSION, type BenchResults, hasValidFigures } from './document.ts';
 import { checkErrorRate, checkLoadPhase, checkReadBack, checkReads } from './error-rate.ts';
 import { OPERATION_TIMEOUT_NS } from './load/ledger.ts';
@@ -42,6 +47,7 @@ import {
   sendStart,
 } from '../control.ts';
 import { summarizeStaleness } from '../../analysis/staleness/report.ts';
+import { findClientIsolation } from '../run/isolation-flag.ts';
 
 /** The variables of GitHub Actions, GitLab CI and Jenkins. */
 const CI_COMMIT_VARIABLES = ['GITHUB_SHA', 'CI_COMMIT_SHA', 'GIT_COMMIT'];
@@ -94,6 +100,19 @@ export async function runBench(
     sendErrors(await saveEarlierRepetition({ ...report, paths }, 'finished'), last);
   }
   return result;
+}
+
+/** Measures one fresh cluster for a comparison, which reports the result itself. */
+export async function runComparedBench(
+  flags: BenchFlags,
+  argv: readonly string[],
+  control: ExperimentControl,
+): Promise<{ readonly exit: ExitCode; readonly directory: string }> {
+  const config = await readBenchConfig(flags);
+  await config.run.clusterKind.requireAvailable?.();
+  const series = { flags, argv, control, commit: null, plan: '', execute: recordRun };
+  const report = await runRepetition(series, config, undefined);
+  return { exit: (await reportBench(report)).exit, directory: report.paths.root };
 }
 
 /** Returns the commit of the working directory, or else the commit that a CI system reports. */
@@ -196,6 +215,7 @@ async function runRepetition(
     hasSuccessor: number < repetitions,
     notes: [
       ...run.settingWarnings,
+      ...config.warnings,
       ...[describeDocumentedAnomalies(analyzed.config)].filter((note) => note !== undefined),
       ...(shard === undefined ? [] : [describeShard(shard, texts.length > 0)]),
     ],
@@ -212,7 +232,9 @@ async function runRepetition(
       ...config.data,
       loadVersion: LOAD_VERSION,
       workers: config.workers,
-      ...(flags.workload !== undefined && { workload: flags.workload }),
+      ...(config.workloadFile !== undefined && { workload: flags.workload ?? '' }),
+      isolation: findClientIsolation(run),
+      ...(config.warnings.length > 0 && { warnings: config.warnings }),
       ...(footprint && { footprint }),
       maxErrorRate: config.maxErrorRate,
       shard: shard
@@ -282,23 +304,4 @@ function listFailedGates(
       ? undefined
       : checkSchedule(results.figures, { count, measuredMs, readyMs }),
   ].filter((failure) => failure !== undefined);
-}
-
-/** Returns the benchmark settings that the manifest records in addition to the run flags. */
-function benchSettingsForManifest(config: BenchConfig): Manifest['config'] {
-  const { operations, connections, data, measuredMs, ratePerSecond, knee } = config;
-  return {
-    duration: `${measuredMs}ms`,
-    operations: operations.map(({ name }) => name),
-    connections,
-    ...data,
-    ...(config.workloadFile !== undefined && { workloadFile: config.workloadFile }),
-    loadVersion: LOAD_VERSION,
-    workers: config.workers,
-    rate: ratePerSecond === undefined ? null : `${ratePerSecond}/s`,
-    knee: knee?.text ?? null,
-    maxErrorRate: config.maxErrorRate,
-    warmup: `${config.warmUpMs}ms`,
-    allNodes: config.usesAllNodes,
-  };
 }

@@ -2,20 +2,11 @@ import {
   type OperationCounts,
   OperationCounter,
 } from '../../analysis/statistics/operation-counts.ts';
-import { KEY_DISTRIBUTIONS } from './load/keys.ts';
-import { type LatencyBound, LATENCY_QUANTILES } from './load/knee.ts';
-import { KEY_COUNT_MAX, type KeySpaceSettings, type BenchOperation } from './load/operations.ts';
+import { listMeasuredFunctions, LOAD_VERSION } from './load/operations.ts';
 import type { Threshold } from '../../analysis/thresholds/threshold.ts';
 import { DEFAULT_RUN_TIMEOUTS } from '../../harness/run-options.ts';
-import { parseDuration } from '../../lib/duration.ts';
-import { formatSize, parseSize } from '../../lib/size.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import {
-  parseDurationFlag,
-  parseIntegerFlag,
-  requireOneOf,
-  parseRateFlag,
-} from '../run/flag-values.ts';
+import { parseIntegerFlag } from '../run/flag-values.ts';
 import {
   readRunConfig,
   type RunConfig,
@@ -26,12 +17,10 @@ import { adoptServerReportedSettings } from '../run/server-settings.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { splitVersion } from '../../targets/install/catalog.ts';
 import { CANARY_CLIENT_COUNT, createCanaryWorkload } from './canaries.ts';
-import { parseMaxErrorRate } from './error-rate.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { isModulePath } from '../../lib/module-path.ts';
-import { parseOperations, toWorkloadMix } from './operations-flag.ts';
 import { parseShardFlags, type ShardFlags, type ShardSettings } from './shard-flags.ts';
-import { parseBenchThresholds } from './thresholds.ts';
+import { listMetricSubjects, parseBenchThresholds } from './thresholds.ts';
 import { parseWorkersFlag, type WorkerSettings } from './workers-flag.ts';
 import {
   type NamesIn,
@@ -40,27 +29,19 @@ import {
   pickOptions,
 } from '../../lib/options/values.ts';
 import { namesUserNodes } from '../run/cluster-kinds/index.ts';
+import { type BenchLoad, parseLoad, refuseDataFlags, type TimedLoadFlags } from './load-flags.ts';
+import { readYcsbLoad } from './ycsb-file.ts';
+import type { Manifest } from '../../results/manifest.ts';
 
-export interface BenchFlags extends Pick<RunFlags, NamesIn<'bench'> | 'workload'>, ShardFlags {
-  readonly operations: string;
-  readonly keys: string;
-  readonly distribution?: string;
-  readonly valueSize?: string;
-  readonly connections?: string;
-  readonly duration: string;
-  readonly rate?: string;
-  readonly knee?: string;
-  readonly maxErrorRate?: string;
+export interface BenchFlags
+  extends Pick<RunFlags, NamesIn<'bench'> | 'measuresLag'>, TimedLoadFlags, ShardFlags {
   readonly ceiling: boolean;
   readonly threshold?: readonly string[];
-  readonly warmup?: string;
   readonly repeat?: string;
-  readonly allNodes?: boolean;
   readonly commit?: string;
-  readonly workers?: string;
 }
 
-export interface BenchConfig extends ShardSettings, WorkerSettings {
+export interface BenchConfig extends BenchLoad, ShardSettings, WorkerSettings {
   readonly run: RunConfig;
   /** The `gong run` flags that would start the same cluster. */
   readonly runFlags: RunFlags;
@@ -68,68 +49,49 @@ export interface BenchConfig extends ShardSettings, WorkerSettings {
   readonly onCounting: (isCounting: boolean) => void;
   /** Counts the operations that the canary clients have completed, excluding their final reads. */
   readonly canaryCounts: () => OperationCounts;
-  readonly operations: readonly BenchOperation[];
   /** The workload without the throttle of the canary clients. */
   readonly workload: Workload;
-  /** Set by `--workload`, whose mix is then the only operation. */
+  /** Set by a workload module, whose mix is then the only operation. */
   readonly workloadFile: string | undefined;
-  readonly connections: readonly number[];
-  readonly data: KeySpaceSettings;
-  readonly measuredMs: number;
-  readonly warmUpMs: number;
+  /** The operations and functions that a threshold or a metric may name. */
+  readonly subjects: readonly string[];
   readonly repetitions: number;
-  readonly usesAllNodes: boolean;
   readonly thresholds: readonly Threshold[];
-  readonly ratePerSecond: number | undefined;
-  readonly knee: LatencyBound | undefined;
-  /** A fraction from 0 to 1; see `checkErrorRate`. */
-  readonly maxErrorRate: number;
+  /** The properties of a YCSB file that do not apply. */
+  readonly warnings: readonly string[];
+  /** Whether the probe of stale reads runs even if no read may lag. */
+  readonly measuresLag: boolean;
   /** Whether to repeat the load on a bare HTTP server (HTTP targets in a closed loop only). */
   readonly hasCeiling: boolean;
 }
 
 const DEFAULT_NODE_COUNT = '3';
-const DEFAULT_WARM_UP = '1.5s';
 const REPETITIONS_MAX = 100;
-const DEFAULT_DATA = { distribution: 'uniform', valueSize: '100B' };
-/** YCSB's records have ten fields of 100 bytes. */
-const YCSB_DEFAULT_DATA = { distribution: 'zipfian', valueSize: '1000B' };
-const DEFAULT_CONNECTIONS = '1,16,64';
-/** An open loop varies the rate, so it needs only one sufficiently large connection count. */
-const OPEN_LOOP_CONNECTIONS = '64';
-const DEFAULT_MAX_ERROR_RATE = '5%';
-/** The knee is the highest rate that the store serves without errors. */
-const KNEE_SEARCH_MAX_ERROR_RATE = '0%';
-const CONNECTIONS_MAX = 2000;
-const VALUE_BYTES_MAX = 2 ** 20;
-const IN_FLIGHT_BYTES_MAX = 128 * 2 ** 20;
 
 /**
  * Validates all flags before anything starts.
  *
- * @throws UserError (`usage`): the errors of `gong run`, GONG-E310 and GONG-E311 (operations),
- *   GONG-E312 (value size), GONG-E313 (knee), GONG-E315 (memory), GONG-E540 (error rate), and those of
+ * @throws UserError (`usage`): the errors of `gong run`, and those of `readYcsbLoad`, `parseLoad`,
  *   `parseBenchThresholds`, `parseShardFlags` and `parseWorkersFlag`
  */
 export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
-  const runFlags = toRunFlags(flags);
+  const file = readYcsbLoad(flags);
+  const module = file === undefined ? flags.workload : undefined;
+  const isCustom = module !== undefined;
+  if (isCustom) refuseDataFlags(flags);
+  const runFlags = await applyIsolation(toRunFlags(flags, module));
   const planned = await readRunConfig(runFlags);
   const config =
     flags.dryRun === true ? planned : await adoptServerReportedSettings(planned, runFlags);
-  const isOpen = flags.rate !== undefined || flags.knee !== undefined;
-  const connections = (flags.connections ?? (isOpen ? OPEN_LOOP_CONNECTIONS : DEFAULT_CONNECTIONS))
-    .split(',')
-    .map((text) =>
-      parseIntegerFlag('--connections', text.trim(), { min: 1, max: CONNECTIONS_MAX }),
-    );
-  const isCustom = flags.workload !== undefined;
-  const operations = isCustom ? [toWorkloadMix(config)] : parseOperations(flags.operations, config);
-  const defaults = operations.some(({ type }) => type === 'ycsb')
-    ? YCSB_DEFAULT_DATA
-    : DEFAULT_DATA;
-  const { distribution = defaults.distribution, valueSize = defaults.valueSize } = flags;
-  const valueBytes = parseValueSize(valueSize);
-  const keys = parseIntegerFlag('--keys', flags.keys, { min: 1, max: KEY_COUNT_MAX });
+  const load = parseLoad(flags, file, config);
+  const { operations } = load;
+  const isOpen = (load.ratePerSecond ?? load.knee) !== undefined;
+  const subjects = listMetricSubjects(
+    operations.map((one) => [
+      one.name,
+      isCustom ? config.workload.functions : listMeasuredFunctions(one),
+    ]),
+  );
   const repetitions = parseIntegerFlag('--repeat', flags.repeat ?? '1', {
     min: 1,
     max: REPETITIONS_MAX,
@@ -137,16 +99,12 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   const hasPreparedRequests =
     config.target.requests !== undefined &&
     operations.some(({ type }) => type !== 'ycsb' && type !== 'workload');
-  const maxErrorRate = parseMaxErrorRate(
-    flags.maxErrorRate ??
-      (flags.knee === undefined ? DEFAULT_MAX_ERROR_RATE : KNEE_SEARCH_MAX_ERROR_RATE),
-  );
   const canaries = new OperationCounter(
     config.limits.operationNs ?? DEFAULT_RUN_TIMEOUTS.operationNs,
   );
   let isCounting = false;
-  checkInFlightBytes(valueBytes, Math.max(...connections));
   return {
+    ...load,
     run: {
       ...tuneForMeasurement(config),
       workload: createCanaryWorkload(config.workload, () => isCounting, canaries),
@@ -155,44 +113,43 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     onCounting: (is) => (isCounting = is),
     canaryCounts: () => canaries.counts(),
     runFlags,
-    operations,
+    subjects,
+    warnings: file?.warnings ?? [],
+    measuresLag: flags.measuresLag === true,
     workload: config.workload,
     workloadFile: isCustom ? config.workload.name : undefined,
     ...parseWorkersFlag(flags.workers, config),
-    connections: [...new Set(connections)],
-    data: {
-      keys,
-      distribution: requireOneOf('--distribution', distribution, KEY_DISTRIBUTIONS),
-      valueBytes,
-    },
-    measuredMs: parseDurationFlag('--duration', flags.duration) / 1e6,
-    warmUpMs: parseWarmUpMs(flags.warmup ?? DEFAULT_WARM_UP),
     repetitions,
-    usesAllNodes: flags.allNodes === true,
-    thresholds: parseBenchThresholds(flags.threshold ?? [], [
-      ...operations.map(({ name }) => name),
-      ...(isCustom ? config.workload.functions : []),
-    ]),
+    thresholds: parseBenchThresholds(flags.threshold ?? [], subjects),
     ...parseShardFlags(
       flags,
       { repetitions, isKneeSearch: flags.knee !== undefined },
       config.clusterKind,
     ),
-    ratePerSecond: flags.rate === undefined ? undefined : parseRateFlag('--rate', flags.rate),
-    knee:
-      flags.knee === undefined ? undefined : { ...parseKneeLatencyBound(flags.knee), maxErrorRate },
-    maxErrorRate,
     hasCeiling: flags.ceiling && !isOpen && hasPreparedRequests && flags.startAt === undefined,
   };
 }
 
-function toRunFlags(flags: BenchFlags): RunFlags {
-  if (flags.workload !== undefined && !isModulePath(flags.workload)) {
+/** In a run, `--isolation` selects a workload of transactions. The canary clients keep theirs. */
+async function applyIsolation({ isolation, ...flags }: RunFlags): Promise<RunFlags> {
+  if (isolation === undefined) return flags;
+  const { target, workload } = await readRunConfig(flags);
+  if (target.isolation !== undefined) return { workload: workload.name, ...flags, isolation };
+  throw usageError({
+    code: 'GONG-E500',
+    what: `${target.name} does not offer --isolation ${isolation}`,
+    why: 'the clients of this target cannot choose a level',
+    fix: 'remove --isolation',
+  });
+}
+
+function toRunFlags(flags: BenchFlags, workload: string | undefined): RunFlags {
+  if (workload !== undefined && !isModulePath(workload)) {
     throw usageError({
       code: 'GONG-E310',
-      what: `gong bench cannot measure the workload ${flags.workload}`,
-      why: '--workload takes the path of a workload file here',
-      fix: 'pass a file such as ./seats.ts, or choose built-in operations with --operations',
+      what: `the load of a benchmark cannot be the workload ${workload}`,
+      why: '--workload takes the path of a YCSB file or of a workload file here',
+      fix: 'pass a file such as ./workloada or ./seats.ts, or choose built-in operations with --operations',
     });
   }
   const builtIn = TARGETS.get(splitVersion(flags.target).target)?.();
@@ -206,48 +163,29 @@ function toRunFlags(flags: BenchFlags): RunFlags {
     .map(([name, value]) => `${name}=${value}`);
   return {
     ...DEFAULT_RUN_FLAGS,
-    ...pickOptions(flags, [...listOptionsIn('bench'), 'workload']),
+    ...pickOptions(flags, listOptionsIn('bench')),
+    ...(workload !== undefined && { workload }),
     ...(nodes !== undefined && { nodes }),
     set: [...defaults, ...flags.set],
     concurrency: String(CANARY_CLIENT_COUNT),
   };
 }
 
-function parseWarmUpMs(text: string): number {
-  return text === '0' || parseDuration(text) === 0 ? 0 : parseDurationFlag('--warmup', text) / 1e6;
-}
-
-function parseValueSize(text: string): number {
-  const bytes = parseSize(text);
-  if (bytes !== undefined && bytes >= 1 && bytes <= VALUE_BYTES_MAX) return bytes;
-  throw usageError({
-    code: 'GONG-E312',
-    what: `invalid --value-size ${text}`,
-    why: 'the flag takes a size with a unit, from 1B to 1MiB',
-    fix: 'for example --value-size 100B, or 4KiB',
-  });
-}
-
-/** Limits memory use: each connection has one value in flight, which the load generator copies. */
-function checkInFlightBytes(valueBytes: number, connections: number): void {
-  if (valueBytes * connections <= IN_FLIGHT_BYTES_MAX) return;
-  throw usageError({
-    code: 'GONG-E315',
-    what: `${connections} connections with values of ${formatSize(valueBytes)} need too much memory`,
-    why: `more than ${formatSize(IN_FLIGHT_BYTES_MAX)} would be in flight at once`,
-    fix: 'use fewer --connections, or a smaller --value-size',
-  });
-}
-
-function parseKneeLatencyBound(text: string): Omit<LatencyBound, 'maxErrorRate'> {
-  const [, word, limit = ''] = /^\s*(\w+)\s*<\s*(\S+)\s*$/.exec(text) ?? [];
-  const quantile = LATENCY_QUANTILES.find((one) => one === word);
-  const limitNs = parseDuration(limit) ?? 0;
-  if (quantile !== undefined && limitNs > 0) return { text: text.trim(), quantile, limitNs };
-  throw usageError({
-    code: 'GONG-E313',
-    what: `invalid latency bound in --knee '${text}'`,
-    why: `the flag takes QUANTILE < DURATION, where QUANTILE is one of ${LATENCY_QUANTILES.join(', ')}`,
-    fix: "for example --knee 'p99 < 20ms'",
-  });
+/** Returns the benchmark settings that the manifest records in addition to the run flags. */
+export function benchSettingsForManifest(config: BenchConfig): Manifest['config'] {
+  const { operations, connections, data, measuredMs, ratePerSecond, knee } = config;
+  return {
+    duration: `${measuredMs}ms`,
+    operations: operations.map(({ name }) => name),
+    connections,
+    ...data,
+    ...(config.workloadFile !== undefined && { workloadFile: config.workloadFile }),
+    loadVersion: LOAD_VERSION,
+    workers: config.workers,
+    rate: ratePerSecond === undefined ? null : `${ratePerSecond}/s`,
+    knee: knee?.text ?? null,
+    maxErrorRate: config.maxErrorRate,
+    warmup: `${config.warmUpMs}ms`,
+    allNodes: config.usesAllNodes,
+  };
 }

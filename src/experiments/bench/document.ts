@@ -24,6 +24,7 @@ import { OPERATION_COUNT_COLUMNS } from '../compare/runs-csv.ts';
 import type { OverallOutcome } from '../outcome/outcome.ts';
 import type { StalenessSummary } from '../../analysis/staleness/report.ts';
 import { findSlowestNode } from '../../analysis/staleness/visibility-summary.ts';
+import type { DataSet } from './data-set.ts';
 
 export const BENCH_SCHEMA_VERSION = 1;
 
@@ -51,7 +52,7 @@ export interface BenchShard extends Shard {
 }
 
 /** The content of `bench.json` and `--json`. Durations are nanoseconds; missing is null. */
-export interface BenchJson extends BenchResults, Partial<OverallOutcome> {
+export interface BenchJson extends BenchResults, DataSet, Partial<OverallOutcome> {
   /** The file of `--workload`, which replaces the key space and its values. */
   readonly workload?: string;
   readonly schema: typeof BENCH_SCHEMA_VERSION;
@@ -65,9 +66,10 @@ export interface BenchJson extends BenchResults, Partial<OverallOutcome> {
   readonly program?: TestedProgram | null;
   readonly nodes: number;
   readonly plantedBug: string | null;
-  readonly keys: number;
-  readonly distribution: string;
-  readonly valueBytes: number;
+  /** Present if the store has isolation levels. */
+  readonly isolation?: string | undefined;
+  /** The properties of a YCSB file that did not apply. */
+  readonly warnings?: readonly string[];
   /** See `LOAD_VERSION`. Results of version 1 lack this field and `workers`. */
   readonly loadVersion?: number;
   readonly workers?: number;

@@ -40,6 +40,7 @@ import { createQuotaGuard, fullStoreError } from '../run/full-store.ts';
 import type { QuotaGuard } from '../run/quota-guard.ts';
 import { formatProgressLine } from './text.ts';
 import { hasLaggingReplicas, probeVisibilityDuring } from './visibility-probe.ts';
+import { findValueBytesMax } from './load/values.ts';
 
 /** The time to open connections and fill buffers before each measurement. */
 export const MEASUREMENT_LEAD_IN_MS = 300;
@@ -77,7 +78,7 @@ export async function runAllMeasurements(
     guards: shards,
     connections: shards * Math.max(...connections, warmUp, loadPhase),
   };
-  const guard = createQuotaGuard(run, { ...sharing, valueBytes: data.valueBytes });
+  const guard = createQuotaGuard(run, { ...sharing, valueBytes: findValueBytesMax(data) });
   await guard?.renew();
   const stopped = guard === undefined ? signal : AbortSignal.any([signal, guard.signal]);
   await loadAndMeasure({ ...options, guard, sharing }, cluster, stopped);
@@ -159,13 +160,13 @@ async function loadAndMeasure(
       log(formatProgressLine(one));
     },
   };
-  if (hasLaggingReplicas(run)) {
+  if (config.measuresLag || hasLaggingReplicas(run)) {
     const probe = { run, store, clock, file: paths.visibilityHistory, signal };
     const findVisibility = await probeVisibilityDuring(probe, () => measureMatrix(matrix));
     for (const [i, { fromNs, toNs }] of intervals.entries())
       figures[i] = {
         ...defined(figures[i], 'an interval has no figures'),
-        visibility: findVisibility(fromNs, toNs),
+        ...findVisibility(fromNs, toNs),
       };
   } else await measureMatrix(matrix);
   if (!signal.aborted) {

@@ -23,7 +23,7 @@ import { type BenchJson, type BenchShard, readBenchJson } from './document.ts';
 import { checkErrorRate } from './error-rate.ts';
 import { sumWrongReads } from './load/read-verifier.ts';
 import { reportBench } from './report.ts';
-import { parseBenchThresholds } from './thresholds.ts';
+import { listSubjectsOfFigures, parseBenchThresholds } from './thresholds.ts';
 import type { ExperimentControl, ExperimentResult } from '../control.ts';
 
 interface StoredShard extends BenchShard {
@@ -42,6 +42,9 @@ const SHARED_SETTINGS = [
   'keys',
   'distribution',
   'valueBytes',
+  'valueSizes',
+  'scanLengths',
+  'insertOrder',
   'allNodes',
   'loadVersion',
   'readMode',
@@ -141,9 +144,7 @@ export async function mergeBenchShards(
       [...texts],
       [
         ...(first.manifest.config['operations'] as string[]),
-        ...shards.flatMap(({ json }) =>
-          json.figures.flatMap((one) => Object.keys(one.functions ?? {})),
-        ),
+        ...shards.flatMap(({ json }) => listSubjectsOfFigures(json.figures)),
       ],
     ),
     notes: [
@@ -206,6 +207,7 @@ function requireOneBenchmark(first: StoredShard, shards: readonly StoredShard[])
     '--start-at': startAt,
     'number of shards': count,
     target: manifest.target,
+    isolation: manifest.options?.isolation,
     protocol: manifest.program?.protocol,
     ...Object.fromEntries(SHARED_SETTINGS.map((name) => [name, manifest.config[name]])),
   });

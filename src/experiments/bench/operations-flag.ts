@@ -1,5 +1,5 @@
-import { YCSB_WORKLOADS } from './load/ycsb.ts';
-import type { BenchOperation } from './load/operations.ts';
+import { YCSB_WORKLOADS } from './load/mix.ts';
+import { type BenchOperation, MIX_FUNCTIONS, type OperationMix } from './load/operations.ts';
 import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { RunConfig } from '../run/options.ts';
@@ -9,7 +9,7 @@ import type { SystemUnderTest } from '../run/system.ts';
 const REGISTER_MODELS = ['cas-register', 'register'];
 const TRANSACTION_MODELS = ['multi-register'];
 
-type OperationKind = Pick<BenchOperation, 'type' | 'readShare'> & {
+type OperationKind = Pick<BenchOperation, 'type' | 'readShare' | 'mix'> & {
   readonly functions: readonly string[];
   readonly models: readonly string[];
 };
@@ -18,12 +18,39 @@ const OPERATION_KINDS: ReadonlyMap<string, OperationKind> = new Map<string, Oper
   ['write', { type: 'write', readShare: 0, functions: ['write'], models: REGISTER_MODELS }],
   ['read', { type: 'read', readShare: 1, functions: ['read', 'write'], models: REGISTER_MODELS }],
   ['cas', { type: 'cas', readShare: 0, functions: ['cas', 'write'], models: ['cas-register'] }],
-  ...Array.from(YCSB_WORKLOADS, ([name, { read, readShare }]): [string, OperationKind] => [
-    name,
-    { type: 'ycsb', readShare, functions: [read, 'write'], models: REGISTER_MODELS },
-  ]),
+  ...Array.from(YCSB_WORKLOADS, ([name, mix]) => [name, kindOfMix(mix)] as const),
   ['txn', { type: 'txn', readShare: 0, functions: ['txn'], models: TRANSACTION_MODELS }],
 ]);
+
+const MIX_TERM_PATTERN = /^([a-z-]+)(?:[:=](\d*\.?\d+)%?)?$/;
+
+function kindOfMix(mix: OperationMix): OperationKind {
+  const { read = 0, scan = 0, 'read-modify-write': modify = 0 } = mix.shares;
+  const functions = [
+    ...(read + modify > 0 ? ['read'] : []),
+    ...(scan > 0 ? ['scan'] : []),
+    'write',
+  ];
+  return { type: 'ycsb', readShare: read + scan, mix, functions, models: REGISTER_MODELS };
+}
+
+/** Parses one function, or several with their weights: `read:70+update:30`. */
+function parseMix(name: string): OperationMix | undefined {
+  const terms = name.split('+');
+  const weights = new Map<string, number>();
+  for (const term of terms) {
+    const [, word, weight] = MIX_TERM_PATTERN.exec(term) ?? [];
+    const f = MIX_FUNCTIONS.find((one) => one === (word === 'rmw' ? 'read-modify-write' : word));
+    // A lone weight below 100 is the part of a mix that a comma has cut off.
+    const isWeighted = terms.length === 1 ? (weight ?? '100') === '100' : weight !== undefined;
+    if (f === undefined || weights.has(f) || !isWeighted) return undefined;
+    weights.set(f, Number(weight ?? 1));
+  }
+  const used = [...weights].filter(([, weight]) => weight > 0);
+  const total = used.reduce((sum, [, weight]) => sum + weight, 0);
+  if (total === 0 || total === Infinity) return undefined;
+  return { shares: Object.fromEntries(used.map(([f, weight]) => [f, weight / total])) };
+}
 
 /**
  * Parses `--operations`, such as `write,read:stale,mixed:90/10`. `reads` expands to one read per
@@ -42,6 +69,11 @@ export function parseOperations(
         .trim()
         .replace(/^ycsb-?([a-f])$/i, (_, letter: string) => `ycsb-${letter.toLowerCase()}`),
     )
+    // A threshold must be able to name a mix.
+    .map((word) => {
+      const compact = word.replaceAll(/\s+/g, '').replaceAll('=', ':');
+      return parseMix(compact) === undefined ? word : compact;
+    })
     .flatMap((word) =>
       word === 'reads' ? target.readModes.map((mode) => `read:${mode}`) : [word],
     );
@@ -50,7 +82,8 @@ export function parseOperations(
     const model = kind.models.find((one) => promise.models?.includes(one) ?? true);
     const missing = kind.functions.filter((f) => !target.functions.includes(f));
     if (model !== undefined && missing.length === 0) {
-      return { name, type: kind.type, readShare: kind.readShare, model, readMode: mode };
+      const { type, readShare, mix } = kind;
+      return { name, type, readShare, ...(mix && { mix }), model, readMode: mode };
     }
     throw usageError({
       code: 'GONG-E311',
@@ -90,13 +123,16 @@ function parseOperationName(
       kind: { type: 'mixed', readShare, functions: ['read', 'write'], models: REGISTER_MODELS },
     };
   }
+  const mix = parseMix(name);
+  if (mix !== undefined) return { kind: kindOfMix(mix) };
   const modes = target.readModes.map((mode) => `read:${mode}`).join(', ');
   throw usageError({
     code: 'GONG-E310',
     what: `unknown operation ${JSON.stringify(name)} in --operations`,
     why:
       `the operations are write, read, ${modes}, reads (all read modes), mixed:90/10 ` +
-      '(reads/writes, adding up to 100), cas, txn and ycsb-a to ycsb-f',
-    fix: 'for example --operations write,read,mixed:90/10',
+      '(reads/writes, adding up to 100), cas, txn, ycsb-a to ycsb-f, update, insert, scan and ' +
+      'read-modify-write; a mix joins read and the last four with +, each once and with a weight',
+    fix: 'for example --operations write,read or --operations read:70+update:20+insert:10',
   });
 }

@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { summarizeMeasurements } from '../../analysis/statistics/bench-summary.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { formatSize } from '../../lib/size.ts';
 import { errorMessage, plural } from '../../lib/text.ts';
 import {
   describeBenchHeadline,
@@ -43,6 +42,7 @@ import {
   toNotesBlock,
 } from './text.ts';
 import { describeDocumentedResults } from './documented.ts';
+import { describeDataSet } from './data-set.ts';
 
 /** More notes than this are folded. */
 const OPEN_NOTE_COUNT_MAX = 8;
@@ -161,26 +161,17 @@ function describeCanaries({ verdict, exit }: BenchJson): string {
 }
 
 function describeSetup(json: BenchJson): readonly Markup[] {
-  const {
-    nodes,
-    workload,
-    keys,
-    distribution,
-    valueBytes,
-    seed,
-    commit,
-    plantedBug,
-    shard,
-    mergedFrom,
-  } = json;
+  const { nodes, workload, isolation, seed, commit, plantedBug, shard, mergedFrom } = json;
   return [
     plantedBug === null
       ? undefined
       : escapedHtml`<strong>${describePlantedBug(plantedBug)}</strong>`,
     `Benchmark of ${formatProgram(json)} on ${plural(nodes, 'node')}${commit ? `, commit ${commit}` : ''}`,
     workload === undefined
-      ? `${plural(keys, 'key')}, ${distribution}; values of ${formatSize(valueBytes)}; seed ${seed}`
+      ? `${describeDataSet(json)}; seed ${seed}`
       : `workload ${workload}; seed ${seed}`,
+    isolation && `Isolation level ${isolation}`,
+    ...(json.warnings ?? []),
     shard
       ? `This is shard ${shard.index} of ${shard.count}: a part of the load. gong merge adds the shards.`
       : undefined,

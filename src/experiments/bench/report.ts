@@ -29,10 +29,11 @@ import {
 } from '../control.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { describeDocumentedResults } from './documented.ts';
+import { describeDataSet } from './data-set.ts';
 
 export interface BenchReport extends BenchEvidence {
   readonly paths: RunPaths;
-  readonly flags: { readonly json?: boolean };
+  readonly flags: { readonly json?: boolean; readonly isCompared?: boolean };
   readonly control: ExperimentControl;
   /** The lines below the verdict. */
   readonly notes: readonly string[];
@@ -92,7 +93,7 @@ function saveBench(report: BenchReport, json: BenchJson, isLast: boolean): Promi
     // The HTML report on the canary clients is only worth its cost if they found a violation.
     html: facts.verdict?.valid === false,
     isDiskBounded: false,
-    isOneOfSeveral: !isLast,
+    isOneOfSeveral: !isLast || report.flags.isCompared === true,
     before: () => saveBenchResults(paths, json).then(() => appendGateFailures(report)),
     ...(isLast && { after: () => saveBenchPage(paths, json) }),
   });
@@ -122,6 +123,8 @@ function describeBench(json: BenchJson, facts: RunResults, report: BenchReport):
     facts.verdict?.valid === false && !isExcused ? VIOLATION_HEADLINE : '',
     describeBenchResults(json),
     `tested  ${formatProgram({ target, program })}\n`,
+    json.workload === undefined ? `data     ${describeDataSet(json)}\n` : '',
+    json.isolation === undefined ? '' : `isolation  ${json.isolation}\n`,
     commit ? `commit   ${escapeToOneLine(commit)}\n` : '',
     isSkipped ? 'thresholds  not evaluated: the benchmark is incomplete\n' : '',
     ...thresholds.map(

@@ -32,6 +32,9 @@ import { describeWrites } from '../run/footprint.ts';
 import { findLongestErrorStallNs } from './thresholds.ts';
 import { findSlowestNode } from '../../analysis/staleness/visibility-summary.ts';
 import { buildVisibilityTable, formatVisibility } from '../../report/text/visibility.ts';
+import { describeDataSet } from './data-set.ts';
+import { findClientIsolation } from '../run/isolation-flag.ts';
+import { describeDrift, findDrift } from '../../analysis/statistics/drift.ts';
 
 /** Above this CPU use by other programs, the results get a warning. */
 const BACKGROUND_LOAD_WARNING_CORES = 0.35;
@@ -41,6 +44,7 @@ export function describeBenchPlan(config: BenchConfig, isDryRun = false): string
   const { run, operations, connections, data, measuredMs, ratePerSecond, knee } = config;
   const { warmUpMs, repetitions, shard, startAtMs } = config;
   const { nodes, target, clusterKind, seed } = run;
+  const isolation = findClientIsolation(run);
   const pace =
     knee !== undefined
       ? `open loop, raising the rate until it violates ${knee.text}`
@@ -52,8 +56,9 @@ export function describeBenchPlan(config: BenchConfig, isDryRun = false): string
     `  cluster   ${clusterKind.describe(plural(nodes, `${target.name} node`), run)}, no faults`,
     `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections to ${config.usesAllNodes ? 'all nodes' : 'one node'}`,
     config.workloadFile === undefined
-      ? `  data      ${data.keys} keys, ${data.distribution}; values of ${formatSize(data.valueBytes)}`
+      ? `  data      ${describeDataSet(data)}`
       : `  workload  ${config.workloadFile}`,
+    ...(isolation === undefined ? [] : [`  isolation ${isolation}`]),
     ...describeWrites(run, !isDryRun && repetitions === 1),
     `  each      ${formatDuration(measuredMs * 1e6)}${config.hasCeiling ? ', and half as long on a bare HTTP server' : ''}`,
     `  warm-up   ${warmUpMs === 0 ? 'none' : `${formatDuration(warmUpMs * 1e6)} for each operation`}`,
@@ -63,6 +68,7 @@ export function describeBenchPlan(config: BenchConfig, isDryRun = false): string
       ? []
       : [`  shard     ${shard.index} of ${shard.count}; each shard generates this load`]),
     ...(startAtMs === undefined ? [] : [`  start     ${new Date(startAtMs).toISOString()}`]),
+    ...config.warnings.map((text) => `warning: ${text}`),
     '',
   ].join('\n');
 }
@@ -119,6 +125,11 @@ export function listBenchNotes({
     ),
     ...describeErrors('checked clients', canaries),
     ...describeCaveats(figures),
+    // A search overloads the store on purpose.
+    ...(knees.length > 0 ? [] : figures).flatMap((one): Note[] => {
+      const drift = findDrift(one);
+      return drift ? [['warning', `${describeMeasurement(one)}: ${describeDrift(drift)}`]] : [];
+    }),
   ];
 }
 
@@ -165,7 +176,7 @@ function buildPerformanceRow(figures: LoadMeasurement): TableRow {
   };
 }
 
-/** Returns a row for each operation type of a YCSB or custom workload that has several. */
+/** Returns a row for each operation type of a mix or custom workload that has several. */
 function buildTypeRows(figures: LoadMeasurement): readonly TableRow[] {
   const rows =
     figures.functions === undefined
@@ -174,7 +185,13 @@ function buildTypeRows(figures: LoadMeasurement): readonly TableRow[] {
           ...buildLatencyCells(latency),
         }))
       : splitByFunction(figures).map((one) => ({
-          ...buildPerformanceRow({ ...one, visibility: [] }),
+          ...buildPerformanceRow({
+            ...one,
+            visibility: [],
+            askedPerSecond: null,
+            ceilingPerSecond: null,
+            writesPerSync: null,
+          }),
           operation: `  ${one.operation}`,
         }));
   return rows.length > 1 ? rows : [];

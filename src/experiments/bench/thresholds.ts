@@ -23,7 +23,7 @@ import { plural } from '../../lib/text.ts';
 import { invalidThresholdError } from '../run/threshold-flags.ts';
 import { SLOW_ERROR_THRESHOLD_NS } from '../../analysis/statistics/operation-counts.ts';
 
-/** The metrics that a benchmark measures. `f` is an entry of `--operations`, or a function of a workload file. */
+/** The metrics that a benchmark measures. `f` is an entry of `--operations`, or one of its functions. */
 export type BenchMetric = Exclude<
   Extract<Metric, { readonly f: string }>,
   { readonly type: 'unavailable' }
@@ -31,6 +31,29 @@ export type BenchMetric = Exclude<
 
 export function isBenchMetric(metric: Metric): metric is BenchMetric {
   return 'f' in metric && metric.type !== 'unavailable' && metric.phase === undefined;
+}
+
+/** Returns the names that a metric accepts: `ycsb-b`, its function `read`, and `ycsb-b.read`. */
+export function listMetricSubjects(
+  operations: readonly (readonly [name: string, functions: readonly string[]])[],
+): readonly string[] {
+  const qualified = operations.flatMap(([name, all]) => all.map((f) => `${name}.${f}`));
+  return [...new Set([...operations.flat(2), ...(operations.length > 1 ? qualified : [])])];
+}
+
+export function listSubjectsOfFigures(figures: readonly LoadMeasurement[]): readonly string[] {
+  return listMetricSubjects(
+    figures.map((one) => [one.operation, Object.keys(one.functions ?? {})]),
+  );
+}
+
+/** Returns the part of a measurement that `f` names, with `f` as its operation. */
+export function selectFunction(one: LoadMeasurement, f: string): LoadMeasurement | undefined {
+  if (f === ANY_OPERATION_WILDCARD || f === one.operation) return one;
+  const part = splitByFunction(one).find(
+    ({ operation }) => operation === f || `${one.operation}.${operation}` === f,
+  );
+  return part && { ...part, operation: f };
 }
 
 /** @throws UserError (`usage`): GONG-E171 to GONG-E173 (syntax), GONG-E318 (metric) */
@@ -96,7 +119,7 @@ export function evaluateBenchThresholds(
       own.every(({ operation }) => operation !== metric.f) && metric.f !== ANY_OPERATION_WILDCARD;
     const parts = shards.map(({ index, figures }) => ({
       index,
-      figures: isFunction ? figures.flatMap(splitByFunction) : figures,
+      figures: isFunction ? figures.flatMap((one) => selectFunction(one, metric.f) ?? []) : figures,
     }));
     const all = [
       ...(isFunction ? own.map((load) => narrowToFunction(load, metric.f)) : own),
@@ -115,7 +138,7 @@ export function evaluateBenchThresholds(
 }
 
 function narrowToFunction({ name, one }: NamedMeasurement, f: string): NamedMeasurement {
-  const part = one && splitByFunction(one).find(({ operation }) => operation === f);
+  const part = one && selectFunction(one, f);
   // The sum of several shards has no figures by function, and is not selected.
   return { name, operation: one === undefined || part !== undefined ? f : '', one: part };
 }

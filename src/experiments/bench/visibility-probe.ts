@@ -4,7 +4,7 @@ import { readHistory } from '../../analysis/histories/read.ts';
 import { measureStaleness } from '../../analysis/staleness/measure.ts';
 import {
   listNodesBehind,
-  type NodeVisibility,
+  summarizeTimes,
   summarizeVisibility,
 } from '../../analysis/staleness/visibility-summary.ts';
 import type { Clock } from '../../contracts/clock.ts';
@@ -28,6 +28,7 @@ import { findWorkloadMismatch } from '../../targets/workload-compatibility.ts';
 import type { RunConfig } from '../run/options.ts';
 import { allowsLag } from '../run/replicas.ts';
 import type { BenchCluster } from './load/store.ts';
+import type { LoadMeasurement } from '../../analysis/statistics/load-measurement.ts';
 
 /** The probe shares the store and the CPUs with the load, so it is lighter than that of `gong stale`. */
 const WRITES_PER_SECOND = 5;
@@ -44,27 +45,29 @@ export interface VisibilityProbeOptions {
 }
 
 /** Whether the reads of a benchmark may lag even without a fault, so that the load can cause a lag. */
-export function hasLaggingReplicas({
-  target,
-  promise,
-  replicasBehind,
-  workload,
-}: RunConfig): boolean {
-  const canProbe =
-    !isModulePath(workload.model) &&
-    findWorkloadMismatch(target, promise, visibility) === undefined;
-  return canProbe && (replicasBehind.length > 0 || allowsLag(promise));
+export function hasLaggingReplicas(run: RunConfig): boolean {
+  return canProbe(run) && mayLag(run);
+}
+
+export function mayLag({ promise, replicasBehind }: RunConfig): boolean {
+  return replicasBehind.length > 0 || allowsLag(promise);
+}
+
+export function canProbe({ target, promise, workload }: RunConfig): boolean {
+  return (
+    !isModulePath(workload.model) && findWorkloadMismatch(target, promise, visibility) === undefined
+  );
 }
 
 /**
  * Runs the workload `visibility` on the replicas while `measure` runs.
  *
- * @returns a function that gives the visibility of the writes in an interval of the run
+ * @returns a function that gives the visibility of the writes, and the staleness of the reads, in an interval of the run
  */
 export async function probeVisibilityDuring(
   options: VisibilityProbeOptions,
   measure: () => Promise<void>,
-): Promise<(fromNs: number, toNs: number) => readonly NodeVisibility[]> {
+): Promise<(fromNs: number, toNs: number) => Pick<LoadMeasurement, 'visibility' | 'staleness'>> {
   const { run, store, clock, file, signal } = options;
   const primary = await store.findPrimary();
   const replicas = store
@@ -74,12 +77,17 @@ export async function probeVisibilityDuring(
   const lag = new LagTracker(visibility);
   const sink = new LineWriter(file, run.linesWaitMs);
   const ended = new AbortController();
+  const readsNs: number[] = [];
   let catchUp: CatchUpRecord;
   try {
     const recorder = new HistoryRecorder({
       clock,
       sink,
-      onFinished: (one) => lag.record(one, false),
+      onFinished: (one) => {
+        lag.record(one, false);
+        if (one.invocation.f === 'read' && one.completion.type === 'ok')
+          readsNs.push(one.invokedNs);
+      },
     });
     const ports = createPorts(options, recorder);
     const polling = pollNodes(options, { ports, primary, nodes, end: ended.signal });
@@ -110,12 +118,17 @@ export async function probeVisibilityDuring(
     hasTimes: true,
     catchUp: signal.aborted ? undefined : catchUp,
   });
-  return (fromNs, toNs) =>
-    summarizeVisibility(
-      observations,
-      { behind, roles: undefined },
-      (ns) => ns >= fromNs && ns <= toNs,
+  return (fromNs, toNs) => {
+    const isInside = (ns: number | undefined): boolean =>
+      ns !== undefined && ns >= fromNs && ns <= toNs;
+    const agesNs = observations.flatMap(({ staleAgesNs, staleReadsNs }) =>
+      staleAgesNs.filter((_, i) => isInside(staleReadsNs[i])),
     );
+    return {
+      visibility: summarizeVisibility(observations, { behind, roles: undefined }, isInside),
+      staleness: summarizeTimes(readsNs.filter(isInside).map((_, i) => agesNs[i] ?? 0)),
+    };
+  };
 }
 
 function createPorts(

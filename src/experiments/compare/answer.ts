@@ -2,6 +2,7 @@ import { formatDuration } from '../../lib/duration.ts';
 import type { MetricDefinition } from './metrics.ts';
 import type { MetricComparison } from './comparison-report.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
+import type { ValueEstimates } from './estimates.ts';
 
 /** Longer estimates of the remaining time are not shown. */
 const SHOWN_TIME_ESTIMATE_MINUTES_MAX = 120;
@@ -12,6 +13,24 @@ const SHOWN_INTERVAL_FACTOR_MAX = 1000;
 export type ComparisonVerdict = 'better' | 'worse' | 'no difference' | 'cannot tell';
 
 type RatioEstimate = Pick<MetricComparison['comparison'], 'ratio' | 'low' | 'high'>;
+
+/** The difference between two variants in one metric. */
+export type Change = RatioEstimate &
+  ValueEstimates &
+  Pick<MetricDefinition, 'title' | 'unit' | 'isLowerBetter'>;
+
+export function toChange({ metric, comparison, estimates, isAbsolute }: MetricComparison): Change {
+  return { ...metric, ...comparison, estimates, isAbsolute };
+}
+
+/** Like `describeRatio`, but returns `3.01 s higher` for values without a meaningful ratio. */
+export function describeChange(change: Change, withoutInterval?: string): string {
+  const [base = null, other = null] = change.estimates;
+  if (!change.isAbsolute || base === null || other === null)
+    return describeRatio(change, withoutInterval);
+  if (base === other) return 'equal';
+  return `${formatMetricValue(change, Math.abs(other - base))} ${other < base ? 'lower' : 'higher'}`;
+}
 
 export function classifyComparison({ metric, comparison }: MetricComparison): ComparisonVerdict {
   const { answer } = comparison;
@@ -31,11 +50,11 @@ export function describeMetricComparison(one: MetricComparison, pairNs?: number)
   const { title } = metric;
   if (answer === 'no difference')
     return `no difference above ${largestPlausibleDifferencePercent(comparison)} % in ${title}`;
-  if (answer !== 'cannot tell') return `${answer}: ${title} ${describeRatio(comparison)}`;
+  if (answer !== 'cannot tell') return `${answer}: ${title} ${describeChange(toChange(one))}`;
   const isRunning = pairNs !== undefined;
   if (comparison.ratio === null) return `cannot tell from ${title}: no pair was measured`;
   const caveat = comparison.low === null ? 'too few pairs; ' : '';
-  const estimate = `cannot tell${isRunning ? ' yet' : ''} from ${title}: ${caveat}estimate ${describeRatio(comparison, '')}`;
+  const estimate = `cannot tell${isRunning ? ' yet' : ''} from ${title}: ${caveat}estimate ${describeChange(toChange(one), '')}`;
   const { pairsLeft } = comparison;
   if (!isRunning || pairsLeft === null) return estimate;
   const minutes = Math.ceil((pairsLeft * pairNs) / 60e9);
@@ -45,11 +64,11 @@ export function describeMetricComparison(one: MetricComparison, pairNs?: number)
 }
 
 /** Formats a table cell: the estimate, and its interval if there is one. */
-export function describeDifference(comparison: RatioEstimate): string {
+export function describeDifference(comparison: Change): string {
   const { ratio, low, high } = comparison;
   if (ratio === null) return 'not measured';
   const isOpen = low !== null && high !== null && low < 1 && high > 1;
-  return `${describeRatio(comparison)}${isOpen ? ', not significant' : ''}`;
+  return `${describeChange(comparison)}${isOpen ? ', not significant' : ''}`;
 }
 
 /** Returns the largest distance of the confidence interval from 1, in whole percent. */

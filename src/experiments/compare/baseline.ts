@@ -7,6 +7,7 @@ import {
   listSharedOptions,
   createRunTemplate,
   planRunPair,
+  templateToArgs,
   type SeriesRunner,
   type VariantRunOptions,
   type SeriesCommandLine,
@@ -33,13 +34,14 @@ import { type BaselineFile, type BaselineRuns, readBaseline } from './baseline-f
 import { readMeasuredRun } from './measured-run.ts';
 import { rejectIncomparableRuns } from './comparable.ts';
 import { type ComparisonOptions, reportNewFindings } from './pairs.ts';
-import { type ComparisonPlan, selectMetrics, type CompareFlags } from './plan.ts';
+import { type ComparisonPlan, type CompareFlags } from './plan.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { plural } from '../../lib/text.ts';
 import { randomSeed } from '../run/options.ts';
 import { markFinished, markUnfinished } from '../outcome/unfinished.ts';
 import { type ExperimentControl, type ExperimentResult, sendResult } from '../control.ts';
-import { optionsToArgs } from '../../lib/options/command-line.ts';
+import { findMetricScope, selectMetrics } from './select-metrics.ts';
+import { benchSettingsForManifest } from '../bench/config.ts';
 
 /** The number of runs in a baseline. This many pairs usually resolve a small difference. */
 const BASELINE_RUN_COUNT = 50;
@@ -72,9 +74,8 @@ export async function planWithBaseline(
     });
   }
   if (flags.simultaneous === true) throw simultaneousRunsError('the runs of a baseline are stored');
-  const template = await createRunTemplate(listSharedOptions(request, flags.set));
-  const { config } = template;
-  const metrics = selectMetrics(flags.metric, config.plan.length > 0, config.workload.functions);
+  const template = await createRunTemplate(request, listSharedOptions(request, flags.set));
+  const metrics = selectMetrics(flags.metric, findMetricScope([template], flags.metric));
   const now = { ...template, name: 'now' };
   const planFor = (name: string): ComparisonPlan => ({
     variants: [{ ...now, name }, now],
@@ -180,9 +181,17 @@ export async function recordBaseline(
 }
 
 function buildBaselineManifest(template: VariantRunOptions, startedAt: Date): Promise<Manifest> {
-  const { config, flags, options } = template;
-  const argv = ['run', ...optionsToArgs(options)];
-  return buildManifest(config, { flags, options, argv, startedAt, suite: COMPARE_SUITE_NAME });
+  const { config, flags, options, bench } = template;
+  const argv = templateToArgs(template);
+  const settings = bench ? benchSettingsForManifest(bench.config) : {};
+  return buildManifest(config, {
+    flags,
+    options,
+    argv,
+    settings,
+    startedAt,
+    suite: COMPARE_SUITE_NAME,
+  });
 }
 
 function describeSavedBaseline(file: string, count: number): string {

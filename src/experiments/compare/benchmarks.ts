@@ -2,7 +2,6 @@ import {
   groupMeasurements,
   type MeasurementGroup,
 } from '../../analysis/statistics/bench-summary.ts';
-import { median } from '../../analysis/statistics/center.ts';
 import { compareSamples, SIGNIFICANCE_LEVEL } from '../../analysis/statistics/comparison.ts';
 import { type OperationCounts, sumCounts } from '../../analysis/statistics/operation-counts.ts';
 import { ANY_OPERATION_WILDCARD, parseMetric } from '../../analysis/thresholds/threshold.ts';
@@ -23,10 +22,12 @@ import {
   type MetricComparisonSet,
   metricValues,
   runsOfVariant,
+  summarizeMetric,
 } from './comparison-report.ts';
 import { failsMoreOften } from './error-rate.ts';
 import type { StopReason } from './result.ts';
 import { type MetricDefinition, metricFloor, toComparedMetric } from './metrics.ts';
+import { describeRunLoad } from './load-text.ts';
 
 const f = ANY_OPERATION_WILDCARD;
 const THROUGHPUT: BenchMetric = { type: 'rate', f };
@@ -111,15 +112,14 @@ export async function compareBenchmarks(
     );
     const alpha = SIGNIFICANCE_LEVEL / (isDeciding ? loads : metrics.length - loads);
     const settings = { precision: options.precision, alpha, floor: metricFloor(metric) };
-    const medians = [median(first), median(second)] as const;
     const comparison = compareSamples(first, second, settings);
     // A repetition lacks a value because it failed, so the others are not a random sample.
     const isComplete = first.length + second.length === runs.length;
-    return {
+    return summarizeMetric(
+      runs,
       metric,
-      medians,
-      comparison: isComplete ? comparison : { ...comparison, ...NO_INTERVAL },
-    };
+      isComplete ? comparison : { ...comparison, ...NO_INTERVAL },
+    );
   });
   const deciding = compared.filter((_, i) => metrics[i]?.isDeciding);
   const primary = defined(deciding.toSorted(compareSeverity)[0], 'no metric decides');
@@ -259,6 +259,7 @@ async function listRepetitions(
       values: Object.fromEntries(values),
       why: isLast && exit !== EXIT.pass ? why : null,
       countsByLoad: new Map(groups.map(({ name, repetitions }) => [name, repetitions[i]])),
+      setup: record.manifest && describeRunLoad(record.manifest),
       program: formatProgram({ target: json.target, program: json.program ?? null }),
     };
   });

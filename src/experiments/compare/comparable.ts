@@ -49,6 +49,9 @@ const MUST_MATCH_PROPERTIES: readonly (readonly [string, (run: Manifest) => Json
   ['method', ({ isSimultaneous }) => (isSimultaneous === true ? 'simultaneous' : 'sequential')],
   ['workload', ({ workload }) => workload],
   ['version of the benchmark load', findLoadVersion],
+  ['mix of value sizes', ({ config }) => config['valueSizes'] ?? null],
+  ['scan lengths', ({ config }) => config['scanLengths'] ?? null],
+  ['insert order', ({ config }) => config['insertOrder'] ?? 'hashed'],
   ['number of merged shards', ({ config }) => config['shards'] ?? 1],
   ...LOAD_SETTING_KEYS.map(
     (name) =>

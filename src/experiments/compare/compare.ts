@@ -11,7 +11,6 @@ import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { EXIT, interruptExit } from '../../lib/exit-codes.ts';
 import { refuseDataLossInSeries } from '../run/data-loss.ts';
 import { sendRemainingKeys, sendSeriesWrites } from '../run/footprint.ts';
-import { mergeSettingWarnings } from '../run/system.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { parseDurationFlag, parsePercentage } from '../run/flag-values.ts';
@@ -29,7 +28,7 @@ import { buildComparisonDocument, type ComparisonDocument } from './document.ts'
 import { formatComparisonMarkdown, formatComparisonText, describeComparisonPlan } from './text.ts';
 import { runPairsUntilConclusive, type ComparisonOptions } from './pairs.ts';
 import { planComparison, type CompareFlags } from './plan.ts';
-import { SeriesRunner, type SeriesCommandLine } from './series.ts';
+import { listVariantWarnings, SeriesRunner, type SeriesCommandLine } from './series.ts';
 import { renderComparisonPage } from './page.ts';
 import { formatRunsCsv } from './runs-csv.ts';
 import { planWithBaseline, recordBaseline } from './baseline.ts';
@@ -83,7 +82,7 @@ export async function runCompareCommand(
   const configs = plan.variants.map(({ config }) => config);
   sendNote(control, describeComparisonPlan(plan, flags));
   sendSeriesWrites(control, configs);
-  for (const warning of [...(plan.warnings ?? []), ...mergeSettingWarnings(plan.variants)])
+  for (const warning of [...(plan.warnings ?? []), ...listVariantWarnings(plan.variants)])
     sendNote(control, `warning: ${warning}\n`);
   if (flags.dryRun === true) {
     for (const { text } of problems) sendNote(control, `warning: ${text}\n`);
@@ -113,7 +112,7 @@ async function runComparison(
   const { root, folders } = await createComparisonDir(location, [base.name, other.name]);
   const result = {
     ...(await runPairsUntilConclusive(series, options, { seed, root, folders })),
-    warnings: mergeSettingWarnings(plan.variants),
+    warnings: listVariantWarnings(plan.variants),
   };
   const outcome = decideComparisonOutcome(result, [
     ...problems,

@@ -9,6 +9,9 @@ import {
 } from '../../analysis/statistics/comparison.ts';
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
 import { type MetricDefinition, metricFloor } from './metrics.ts';
+import { estimateValues, type ValueEstimates } from './estimates.ts';
+import type { Drift } from '../../analysis/statistics/drift.ts';
+import type { ThroughputLimit } from '../../analysis/statistics/load-measurement.ts';
 
 /** One run of a comparison or sweep: a row of `runs.csv`. */
 export interface MeasuredRun {
@@ -32,6 +35,16 @@ export interface MeasuredRun {
   readonly program?: string | null;
   /** Present for a simultaneous run: whether its throughput had settled when the warm-up ended. */
   readonly hasSettled?: boolean;
+  readonly setup?: RunLoad | undefined;
+  /** Only a run with the load of a benchmark has these two fields. */
+  readonly drift?: Drift | undefined;
+  readonly limit?: ThroughputLimit;
+}
+
+/** The conditions of a run, as text for the reports. */
+export interface RunLoad extends Readonly<Record<'load' | 'data' | 'isolation', string>> {
+  /** Whether a load phase wrote the keys before the measurement. */
+  readonly hasDataSet: boolean;
 }
 
 export function runsOfVariant<Run extends MeasuredRun>(
@@ -50,7 +63,7 @@ export function listTestedPrograms(runs: readonly MeasuredRun[]): readonly strin
   return [...new Set(runs.flatMap(({ program }) => program ?? []))];
 }
 
-export interface MetricComparison {
+export interface MetricComparison extends ValueEstimates {
   readonly metric: MetricDefinition;
   /** The median over the runs of each variant; null if no run has a value. */
   readonly medians: readonly [number | null, number | null];
@@ -114,13 +127,26 @@ function compareMetric(
   metric: MetricDefinition,
   options: { readonly precision: number; readonly alpha: number },
 ): MetricComparison {
-  const medianOf = (variant: number): number | null =>
-    median(metricValues(runsOfVariant(runs, variant), metric));
+  const { resolution } = metric;
   const pairs = collectMetricPairs(runs, metric);
+  return summarizeMetric(
+    runs,
+    metric,
+    comparePairs(pairs, { ...options, resolution, floor: metricFloor(metric) }),
+  );
+}
+
+export function summarizeMetric(
+  runs: readonly MeasuredRun[],
+  metric: MetricDefinition,
+  comparison: PairedComparisonResult,
+): MetricComparison {
+  const [base = [], other = []] = [0, 1].map((i) => metricValues(runsOfVariant(runs, i), metric));
   return {
     metric,
-    medians: [medianOf(0), medianOf(1)],
-    comparison: comparePairs(pairs, { ...options, floor: metricFloor(metric) }),
+    medians: [median(base), median(other)],
+    ...estimateValues(metric, [{ values: base }, { values: other, ratio: comparison.ratio }]),
+    comparison,
   };
 }
 

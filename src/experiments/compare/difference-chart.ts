@@ -20,7 +20,7 @@ export function buildDifferenceCharts(
   { variants, precision }: Pick<StoredComparison, 'variants' | 'precision'>,
   metrics: readonly StoredMetricComparison[],
 ): readonly Chart[] {
-  const measured = metrics.filter(({ ratio }) => ratio !== null);
+  const measured = metrics.filter(({ ratio, isAbsolute }) => ratio !== null && !isAbsolute);
   const byLoad = Map.groupBy(measured, ({ ofLoad }) => ofLoad?.load);
   const [base, other] = variants.map(({ name }) => name);
   return Array.from(byLoad, ([load, rows]): Chart => {

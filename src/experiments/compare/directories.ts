@@ -11,9 +11,11 @@ import { namedWorkloads } from '../../../workloads/index.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { isRunDirectory, listRunDirectories, listSubdirectories } from '../../report/list.ts';
 import { readMeasuredRun } from './measured-run.ts';
-import { selectMetrics, type CompareFlags } from './plan.ts';
+import type { CompareFlags } from './plan.ts';
 import type { ExperimentControl } from '../control.ts';
 import { CLUSTER_KINDS } from '../run/cluster-kinds/index.ts';
+import { selectMetrics } from './select-metrics.ts';
+import { pickLoadFlags } from './bench-load.ts';
 
 const PAIR_START_DISTANCE_MS_MAX = 2000;
 
@@ -42,10 +44,10 @@ export async function compareDirectories(
       fix: 'for example gong compare results/monday results/tuesday',
     });
   }
-  if (flags.set.length + flags.variant.length > 0) {
+  if (flags.set.length + flags.variant.length > 0 || pickLoadFlags(flags) !== undefined) {
     throw usageError({
       code: 'GONG-E348',
-      what: 'run directories cannot be combined with --set or --variant',
+      what: 'run directories cannot be combined with --set, --variant or a load',
       why: 'the settings of stored runs cannot be changed',
       fix: 'remove either the directories or these options',
     });
@@ -75,7 +77,7 @@ export async function compareDirectories(
   }
   const hasFaults = manifests.some(({ plan }) => plan.length > 0);
   const functions = manifests.slice(0, 1).flatMap(listFunctions);
-  const metrics = selectMetrics(flags.metric, hasFaults, functions);
+  const metrics = selectMetrics(flags.metric, { hasFaults, functions });
   const runs: MeasuredRun[] = [];
   for (const [variant, group] of groups.entries()) {
     for (const [i, { directory }] of group.runs.entries()) {

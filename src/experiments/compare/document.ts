@@ -11,6 +11,7 @@ import { type ViolationCounts, countViolations } from './correctness.ts';
 import { failsMoreOften, sumOperations } from './error-rate.ts';
 import {
   type ComparisonResult,
+  describeDecision,
   describeResult,
   describeVerdict,
   findDisqualifiedWinner,
@@ -20,10 +21,12 @@ import {
 } from './result.ts';
 import type { MetricDefinition } from './metrics.ts';
 import type { OverallOutcome } from '../outcome/outcome.ts';
+import type { ValueEstimates } from './estimates.ts';
+import { listLoadLines } from './load-text.ts';
 
 export const COMPARISON_SCHEMA_VERSION = 1;
 
-interface MetricComparisonJson extends Omit<MetricDefinition, 'name' | 'of'> {
+interface MetricComparisonJson extends Omit<MetricDefinition, 'name' | 'of'>, ValueEstimates {
   readonly metric: string;
   readonly answer: ComparisonVerdict;
   readonly medians: readonly [number | null, number | null];
@@ -49,6 +52,10 @@ export interface ComparisonDocument extends OverallOutcome {
   readonly sentence: string;
   /** The answer of `sentence`, as a heading. */
   readonly headline: string;
+  /** The best variant with its gain and its price, or the limit of a result without a difference. */
+  readonly decision: readonly string[];
+  /** The load, the data set and the isolation level. */
+  readonly setup: readonly string[];
   /** The lines that the reports print below the metrics. */
   readonly details: readonly string[];
   readonly ended: StopReason['type'];
@@ -86,6 +93,8 @@ export function buildComparisonDocument(
     ...options.outcome,
     sentence: describeResult(result).headline,
     headline: startsWithName ? verdict : verdict.charAt(0).toUpperCase() + verdict.slice(1),
+    decision: describeDecision(result),
+    setup: listLoadLines(names, runs),
     details: listDetailLines(result),
     ended: ending.type,
     precision,
@@ -126,5 +135,6 @@ function buildMetricDocument(
   const { name: metric, of: _, ...definition } = one.metric;
   const { pairs, ratio, low, high } = one.comparison;
   const answer = findDisqualifiedWinner(result, one) ? 'cannot tell' : classifyComparison(one);
-  return { metric, ...definition, answer, medians: one.medians, pairs, ratio, low, high };
+  const { medians, estimates, isAbsolute } = one;
+  return { metric, ...definition, answer, medians, estimates, isAbsolute, pairs, ratio, low, high };
 }

@@ -37,6 +37,21 @@ export function createRunView(
   };
 }
 
+/** Returns the control of one benchmark of a series: its notes become progress, and only errors pass. */
+export function createBenchControl(
+  control: ExperimentControl,
+  label: ProgressLabel,
+): ExperimentControl {
+  return {
+    ...control,
+    onEvent(event) {
+      if (event.type === 'error') control.onEvent(event);
+      if (event.type === 'note' && typeof event.text === 'string')
+        sendSeriesProgress(control, label, event.text.split('\n')[0]?.trim() ?? '');
+    },
+  };
+}
+
 function formatProgress({ elapsedNs, totalNs, okPerSecond, p50Ns }: RunProgress): string {
   const share = totalNs > 0 ? elapsedNs / totalNs : 0;
   const latency = okPerSecond > 0 ? `p50 ${formatDuration(p50Ns)}` : 'no successful operations';

@@ -1,6 +1,6 @@
 import { measureLeadership } from './elections.ts';
 import type { MeasuredRun } from './comparison-report.ts';
-import type { MetricDefinition } from './metrics.ts';
+import { isLagMetric, type MetricDefinition, type RunMetricInputs } from './metrics.ts';
 import { readRunRecord, type LoadedRunDirectory } from '../../report/index.ts';
 import { parseClusterLog } from '../../results/cluster-log.ts';
 import { formatProgram } from '../../results/program.ts';
@@ -14,6 +14,14 @@ import {
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
+import { describeRunLoad } from './load-text.ts';
+import { findDrift } from '../../analysis/statistics/drift.ts';
+import { findKneeMeasurement } from '../../analysis/statistics/bench-summary.ts';
+import {
+  findThroughputLimit,
+  type LoadMeasurement,
+  withOperationCounts,
+} from '../../analysis/statistics/load-measurement.ts';
 
 /** Runs with these exit codes still have valid measurements. */
 const MEASURABLE_EXIT_CODES: ReadonlySet<number> = new Set([
@@ -32,7 +40,7 @@ export async function readMeasuredRun(
   exitOfRun?: ExitCode,
 ): Promise<MeasuredRun> {
   const record = await readRunRecord(directory);
-  const { manifest, outcome, verdict, statistics, workloads } = record;
+  const { manifest, outcome, verdict, statistics, workloads, bench } = record;
   if (workloads !== undefined) {
     throw usageError({
       code: 'GONG-E935',
@@ -43,7 +51,10 @@ export async function readMeasuredRun(
   }
   const summary = await summarizeRun(record, { honorsPromise: true, exit: exitOfRun });
   const { exit, why = null, excused = [], anomalies } = summary;
-  const isComplete = MEASURABLE_EXIT_CODES.has(exit) && outcome?.interrupted === false;
+  const figures = findDecidingFigures(record);
+  const isMeasured = bench === undefined || figures !== undefined || bench.knees.length > 0;
+  const isComplete =
+    MEASURABLE_EXIT_CODES.has(exit) && outcome?.interrupted === false && isMeasured;
   const isPromised =
     anomalies.length > 0 && anomalies.every(({ excusedBy }) => excusedBy === 'promise');
   const valid = isPromised || verdict?.valid;
@@ -55,16 +66,33 @@ export async function readMeasuredRun(
     exit,
     // An incomplete run can show a violation, but it cannot show the absence of one.
     kept: valid === false || (valid === true && isComplete) ? valid : null,
-    values: isComplete ? measureMetrics(record, metrics) : {},
+    values: isComplete ? await measureMetrics(record, figures, metrics) : {},
     why,
     excused,
-    operations: isComplete ? countOperations(record) : null,
+    operations: isComplete ? countOperations(record, figures) : null,
     program: manifest === undefined ? null : formatProgram(manifest),
     ...(statistics?.warmUp && { hasSettled: statistics.warmUp.hasSettled }),
+    setup: manifest && describeRunLoad(manifest),
+    ...(figures && {
+      limit: findThroughputLimit(figures),
+      drift: bench?.knees.length === 0 ? findDrift(figures) : undefined,
+    }),
   };
 }
 
-function countOperations({ statistics, load }: LoadedRunDirectory): OperationCounts | null {
+/** Returns the measurement of a benchmark, or the one at its knee. */
+function findDecidingFigures({ bench, manifest }: LoadedRunDirectory): LoadMeasurement | undefined {
+  const figures = bench?.figures.map(withOperationCounts) ?? [];
+  if (typeof manifest?.config['knee'] !== 'string') return figures[0];
+  const knee = bench?.knees[0];
+  return knee && findKneeMeasurement(figures, knee, knee.keptPerSecond);
+}
+
+function countOperations(
+  { statistics, load, bench }: LoadedRunDirectory,
+  figures: LoadMeasurement | undefined,
+): OperationCounts | null {
+  if (bench !== undefined) return figures ? sumCounts([figures]) : null;
   if (statistics === undefined) return null;
   const { counts, closedLoop } = statistics;
   if (counts !== undefined) return closedLoop ? sumCounts([counts, closedLoop.counts]) : counts;
@@ -85,14 +113,29 @@ function countOperations({ statistics, load }: LoadedRunDirectory): OperationCou
   return tally.counts();
 }
 
-function measureMetrics(
+async function measureMetrics(
   record: LoadedRunDirectory,
+  figures: LoadMeasurement | undefined,
   metrics: readonly MetricDefinition[],
-): MeasuredRun['values'] {
+): Promise<MeasuredRun['values']> {
   const { statistics, load, paths } = record;
   if (statistics === undefined) return {};
   const leadership = measureLeadership(parseClusterLog(paths.cluster));
+  const readsHistory = record.bench === undefined && metrics.some(({ name }) => isLagMetric(name));
+  const lag = readsHistory ? await measureLag(record) : figures;
   return Object.fromEntries(
-    metrics.map((one) => [one.name, one.of({ statistics, leadership, load })]),
+    metrics.map((one) => [one.name, one.of({ statistics, leadership, load, figures, lag })]),
   );
+}
+
+async function measureLag({
+  statistics,
+  reads,
+}: LoadedRunDirectory): Promise<RunMetricInputs['lag']> {
+  // The history of a stored run may have been removed.
+  const report = statistics?.staleReads ?? (await reads.staleness().catch(() => undefined));
+  const { rows: [all] = [], visibility = [], missingWrites = [] } = report ?? {};
+  // The ages omit the reads of writes that never arrived.
+  if (all === undefined || all.reads === 0 || missingWrites.length > 0) return undefined;
+  return { staleness: all, visibility };
 }

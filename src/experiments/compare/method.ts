@@ -1,5 +1,6 @@
 import { usageError } from '../../lib/failure-message.ts';
 import type { VariantRunOptions } from './series.ts';
+import { isLagMetric } from './metrics.ts';
 
 /** How the two runs of a pair share the time. These strings appear in the JSON output. */
 export type ComparisonMethod = 'simultaneous' | 'sequential';
@@ -7,6 +8,7 @@ export type ComparisonMethod = 'simultaneous' | 'sequential';
 export interface MethodFlags {
   readonly sequential?: boolean;
   readonly simultaneous?: boolean;
+  readonly metric?: string;
 }
 
 export interface MethodChoice {
@@ -24,7 +26,10 @@ export function chooseMethod(
   pairs: readonly (readonly VariantRunOptions[])[],
   flags: MethodFlags,
 ): MethodChoice {
-  const [obstacle] = pairs.flatMap((pair) => explainObstacle(pair) ?? []);
+  const ofMetric = isLagMetric(flags.metric ?? '')
+    ? 'the lag must be measured under one steady load'
+    : undefined;
+  const [obstacle = ofMetric] = pairs.flatMap((pair) => explainObstacle(pair) ?? []);
   if (flags.simultaneous === true) {
     const why = flags.sequential === true ? '--sequential was also given' : obstacle;
     if (why !== undefined) throw simultaneousRunsError(why);
@@ -53,6 +58,8 @@ export function simultaneousRunsError(why: string): Error {
 }
 
 function explainObstacle(pair: readonly VariantRunOptions[]): string | undefined {
+  if (pair.some(({ bench }) => bench !== undefined))
+    return 'two data sets would share the disk and the page cache';
   const configs = pair.map(({ config }) => config);
   if (configs.some(({ plan }) => plan.length > 0)) return 'the runs have faults';
   const loads = configs.map(({ durationNs, load }) => `${durationNs} ${load.ratePerSecond}`);

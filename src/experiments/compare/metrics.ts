@@ -11,11 +11,18 @@ import {
 import type { RunStatisticsSnapshot, ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import type { LoadGenerationStats } from '../../analysis/statistics/load.ts';
 import type { LeadershipMetrics } from './elections.ts';
+import type { LatencySummary } from '../../analysis/statistics/latency.ts';
+import type { LoadMeasurement } from '../../analysis/statistics/load-measurement.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
 
 export interface RunMetricInputs {
   readonly statistics: RunStatisticsSnapshot;
   readonly leadership: LeadershipMetrics;
   readonly load: LoadGenerationStats | undefined;
+  /** For a benchmark: its measurement, in a search the one at the knee. */
+  readonly figures?: LoadMeasurement | undefined;
+  /** Present if a metric needs the staleness or the visibility. */
+  readonly lag?: Pick<LoadMeasurement, 'visibility' | 'staleness'> | undefined;
 }
 
 export interface MetricDefinition {
@@ -27,6 +34,8 @@ export interface MetricDefinition {
   readonly ofLoad?: { readonly load: string; readonly title: string } | undefined;
   readonly unit: ThresholdResult['unit'];
   readonly isLowerBetter: boolean;
+  /** A true value may exceed the measured one by this share. */
+  readonly resolution?: number;
   /** Returns the value for one run, or null if the run has nothing to measure. */
   readonly of: (run: RunMetricInputs) => number | null;
 }
@@ -39,7 +48,7 @@ const LEADERLESS_METRIC: MetricDefinition = {
   of: ({ leadership }) => leadership.leaderlessNs,
 };
 
-const ELECTIONS_METRIC: MetricDefinition = {
+export const ELECTIONS_METRIC: MetricDefinition = {
   name: 'elections',
   title: 'unnecessary elections',
   unit: 'count',
@@ -47,7 +56,7 @@ const ELECTIONS_METRIC: MetricDefinition = {
   of: ({ leadership }) => leadership.needlessElections,
 };
 
-const CPU_METRIC: MetricDefinition = {
+export const CPU_METRIC: MetricDefinition = {
   name: 'cpu',
   title: 'cluster CPU time per operation',
   unit: 'ns',
@@ -68,7 +77,7 @@ const METRIC_TITLES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Parses `--metric`: any threshold metric except staleness, or `cpu`, `leaderless` or `elections`.
+ * Parses `--metric`: a threshold metric of the clients, or `cpu`, `leaderless` or `elections`.
  * Returns undefined for an unknown metric.
  *
  * @param functions - the operation names of the workload
@@ -89,6 +98,11 @@ export function isThroughputMetric(name: string): boolean {
   return /^rate\b/.test(name);
 }
 
+/** Returns whether a metric name such as `visibility(p99)` denotes a replication lag. */
+export function isLagMetric(name: string): boolean {
+  return /^\s*(?:staleness|visibility)\b/.test(name);
+}
+
 export function toComparedMetric(metric: ClientMetric): MetricDefinition {
   const name = formatMetricName(metric);
   return {
@@ -99,7 +113,10 @@ export function toComparedMetric(metric: ClientMetric): MetricDefinition {
     of: ({ statistics }) => {
       // The operations per second of a fixed rate say nothing about the store.
       if (name === 'rate' && statistics.closedLoop) return statistics.closedLoop.okPerSecond;
-      if (name === 'p50' && statistics.warmUp) return combineMedians(statistics);
+      if (name === 'p50' && statistics.warmUp)
+        return combineMedians(
+          statistics.rows.flatMap((row) => (row.outcome === 'ok' ? row.latency : [])),
+        );
       const measured = measureMetric(metric, statistics);
       return typeof measured === 'number' ? measured : null;
     },
@@ -122,9 +139,9 @@ export function isMedianOfOneType(name: string): boolean {
  * counts. With half reads and half writes, the median of all operations lies in the gap between
  * the two distributions. It jumps from run to run, and barely responds to a change of either type.
  */
-function combineMedians({ rows }: RunStatisticsSnapshot): number | null {
+export function combineMedians(latencies: readonly LatencySummary[]): number | null {
   let [count, logSum] = [0, 0];
-  for (const { latency } of rows.filter(({ outcome }) => outcome === 'ok')) {
+  for (const latency of latencies) {
     count += latency.count;
     logSum += latency.count * Math.log(Math.max(1, latency.p50Ns));
   }
@@ -132,7 +149,8 @@ function combineMedians({ rows }: RunStatisticsSnapshot): number | null {
 }
 
 /** Smaller values are raised to this floor, so that a ratio with 0 is defined. */
-export function metricFloor({ unit }: MetricDefinition): number {
+export function metricFloor({ name, unit }: Pick<MetricDefinition, 'name' | 'unit'>): number {
+  if (isLagMetric(name)) return MILLISECOND;
   return { ns: 1000, ratio: 0.001, perSecond: 0.1, count: 0.5 }[unit];
 }
 

@@ -25,18 +25,18 @@ const document = buildComparisonDocument(result, { directory: WRITTEN_AT, outcom
 
 test('the comparison page has the numbers of the JSON and the terminal, and no count that is always 0', async () => {
   const page = await renderComparisonPage(document, 'absent');
-  const terminal = formatComparisonText(result, outcome).split('\n').slice(1, 7);
-  expect(readTable(page, 'Medians and differences').map((row) => row.filter(Boolean))).toEqual(
+  const terminal = formatComparisonText(result, outcome).split('\n').slice(2, 8);
+  expect(readTable(page, 'Estimates and differences').map((row) => row.filter(Boolean))).toEqual(
     terminal.map((line) => line.trim().split(/ {2,}/)),
   );
   const [difference, distribution, , ...rest] = readCharts(page).values();
-  const { ratio, low, high, medians } = document.primary;
+  const { ratio, low, high, estimates } = document.primary;
   const [x, ...xInterval] = [ratio, low, high].map((one) => Number(one) - 1);
   expect(difference?.series[0]?.points).toMatchObject([{ x, xInterval, tone: 'good' }, { x: 0 }]);
   expect(difference?.guides).toContainEqual({ axis: 'x', from: -0.05, to: 0.05 });
   expect(distribution?.series.map(({ points }) => points.map((point) => point.x))).toEqual([
     document.runs.map(({ values }) => values['p50']),
-    medians,
+    estimates,
   ]);
   expect(rest).toEqual([]);
   expect(page).not.toContain('<img src=x');

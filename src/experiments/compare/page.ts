@@ -31,7 +31,16 @@ export function renderComparisonPage(
   comparison: StoredComparison,
   directory: string,
 ): Promise<string> {
-  const { headline, sentence, exit, primary, variants, method } = comparison;
+  const {
+    headline,
+    sentence,
+    exit,
+    primary,
+    variants,
+    method,
+    decision = [],
+    setup = [],
+  } = comparison;
   const names = variants.map(({ name }) => name);
   const set: RunSet = {
     names,
@@ -41,15 +50,18 @@ export function renderComparisonPage(
   };
   const compared = listShownComparisons(comparison);
   const metrics = compared.map((one) => ({ ...one, name: one.metric }));
-  const distributions = metrics.map((metric) => buildDistributionChart(metric, set, 'variant'));
-  const { outcome, medians, details } = buildComparisonBlocks(comparison);
+  const distributions = metrics.map((metric) =>
+    buildDistributionChart(metric, set, 'variant', metric.estimates),
+  );
+  const { outcome, estimates, details } = buildComparisonBlocks(comparison);
   const isAnswer = ANSWER_EXIT_CODES.has(exit);
   return renderResultPage({
     headline: isAnswer ? headline : `Comparison: ${exitCodeName(exit)}`,
-    summary: isAnswer ? `${names[1]} against ${names[0]}` : sentence,
+    summary: [isAnswer ? `${names[1]} against ${names[0]}` : sentence, ...decision].join('. '),
     tone: toneOfExit(exit),
     facts: [
       `Comparison by ${primary.title}: ${variants.map(({ name, runs }) => `${runs} × ${name}`).join(', ')}${method === undefined ? '' : `; ${method}`}`,
+      ...setup,
       `Exit ${exit} (${exitCodeName(exit)})`,
     ],
     sections: [
@@ -59,7 +71,7 @@ export function renderComparisonPage(
         content: [
           outcome,
           ...renderChartsFolded(buildDifferenceCharts(comparison, compared), OPEN_CHART_COUNT),
-          medians,
+          estimates,
         ],
       },
       {
@@ -88,18 +100,19 @@ function listShownComparisons({
 /** Returns the content that every format shows. */
 export function buildComparisonBlocks(
   comparison: StoredComparison,
-): Record<'outcome' | 'medians' | 'details', Block> {
+): Record<'decision' | 'outcome' | 'estimates' | 'setup' | 'details', Block> {
   const { variants, details } = comparison;
   const [base, other] = variants;
   const lower = base?.failsMoreOften === true ? 'clearly lower' : '';
-  const header = ['median of runs', ...variants.map(({ name }) => name), 'difference'];
+  const header = ['estimate', ...variants.map(({ name }) => name), 'difference'];
   const violations = variants.map((one) => `${one.name}: ${describeViolationCounts(one)}`);
   return {
+    decision: comparison.decision?.[0],
     outcome: outcomeBlock(comparison),
-    medians: figureTable('Medians and differences', header, [
+    estimates: figureTable('Estimates and differences', header, [
       ...listShownComparisons(comparison).map((one) => [
         one.title,
-        ...one.medians.map((median) => metricCell(one, median)),
+        ...one.estimates.map((value) => metricCell(one, value)),
         { content: describeDifference(one), tone: toneOfDifference(one) },
       ]),
       [
@@ -108,6 +121,7 @@ export function buildComparisonBlocks(
         other?.failsMoreOften === true ? 'clearly higher' : lower,
       ],
     ]),
+    setup: { type: 'list', items: comparison.setup ?? [] },
     details: { type: 'list', items: details ?? violations },
   };
 }

@@ -1,10 +1,5 @@
 import { chooseMethod, type MethodChoice, type MethodFlags } from './method.ts';
-import {
-  type MetricDefinition,
-  parseMetricName,
-  defaultMetrics,
-  medianLatencyOf,
-} from './metrics.ts';
+import type { MetricDefinition } from './metrics.ts';
 import {
   parseVariant,
   splitCommonAndVariedSettings,
@@ -20,6 +15,8 @@ import {
   type SeriesCommandLine,
 } from './series.ts';
 import type { RunFlags } from '../run/options.ts';
+import { findMetricScope, selectMetrics } from './select-metrics.ts';
+import type { LoadFlags } from '../bench/load-flags.ts';
 
 export type PlannedVariant = VariantRunOptions & { readonly name: string };
 
@@ -34,7 +31,7 @@ export interface ComparisonPlan extends MethodChoice {
 const SIMULTANEOUS_RUN_SECONDS = 2;
 
 /** The parsed options of `gong compare`, including those inherited from `gong run`. */
-export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodFlags {
+export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodFlags, LoadFlags {
   /** The value of each `--endpoints`, in order. */
   readonly endpointLists?: readonly string[];
   readonly variant: readonly string[];
@@ -57,23 +54,23 @@ export async function planComparison(
     const shared = listSharedOptions(request, common, seconds);
     const plan = async ({ name, words }: NamedRunArgs): Promise<PlannedVariant> => ({
       name,
-      ...(await createRunTemplate(shared, words)),
+      ...(await createRunTemplate(request, shared, words)),
     });
     return [await plan(variants[0]), await plan(variants[1])];
   };
   const sequential = await planBoth();
-  const short = sequential.some(({ config }) => config.plan.length > 0)
+  const short = sequential.some(
+    ({ config, bench }) => config.plan.length > 0 || bench !== undefined,
+  )
     ? sequential
     : await planBoth(SIMULTANEOUS_RUN_SECONDS);
   const choice = chooseMethod([short], flags);
   const planned = choice.method === 'simultaneous' ? short : sequential;
-  const hasFaults = planned.some(({ config }) => config.plan.length > 0);
-  const { functions } = planned[0].config.workload;
   return {
     ...choice,
     variants: planned,
     warnings,
-    metrics: selectMetrics(flags.metric, hasFaults, functions),
+    metrics: selectMetrics(flags.metric, findMetricScope(planned, flags.metric)),
   };
 }
 
@@ -138,37 +135,4 @@ function readVariants({ set, variant: texts, endpointLists = [] }: CompareFlags)
         ]
       : [];
   return { common, variants: [base, other], warnings };
-}
-
-/** Returns the overall metrics, followed by the median latency of each type of operation. */
-export function selectMetrics(
-  named: string | undefined,
-  hasFaults: boolean,
-  functions: readonly string[],
-): ComparisonPlan['metrics'] {
-  const overall = selectOverallMetrics(named, hasFaults, functions);
-  const ofTypes = functions.length > 1 ? functions.map(medianLatencyOf) : [];
-  return [...overall, ...ofTypes.filter(({ name }) => name !== overall[0].name)];
-}
-
-/** Returns the `--metric` metric followed by the defaults. Throws GONG-E344 if it is unknown. */
-export function selectOverallMetrics(
-  named: string | undefined,
-  hasFaults: boolean,
-  functions: readonly string[],
-): ComparisonPlan['metrics'] {
-  const defaults = defaultMetrics(hasFaults);
-  if (named === undefined) return defaults;
-  const primary = parseMetricName(named, functions);
-  if (primary !== undefined) {
-    return [primary, ...defaults.filter(({ name }) => name !== primary.name)];
-  }
-  throw usageError({
-    code: 'GONG-E344',
-    what: `unknown --metric ${named}`,
-    why:
-      'valid metrics are latencies, ok, errors, rate, unavailable, cpu, leaderless and elections; ' +
-      `the operations are ${functions.join(', ')}`,
-    fix: "for example --metric p99, --metric 'p50(read)', --metric rate or --metric unavailable",
-  });
 }

@@ -2,7 +2,12 @@ import type { ComparisonMethod } from './method.ts';
 import { formatErrorSummary } from '../../analysis/statistics/operation-counts.ts';
 import { INTERVAL_SAMPLES_MIN } from '../../analysis/statistics/center.ts';
 import { assertNever } from '../../lib/assert.ts';
-import { classifyComparison, describeMetricComparison, formatMetricValue } from './answer.ts';
+import {
+  classifyComparison,
+  describeMetricComparison,
+  formatMetricValue,
+  toChange,
+} from './answer.ts';
 import {
   type MetricComparisonSet,
   type MeasuredRun,
@@ -19,6 +24,8 @@ import {
 import { failsMoreOften, sumOperations } from './error-rate.ts';
 import { describeTradeOff, findTradeOff, type TradeOff } from './trade-off.ts';
 import { plural } from '../../lib/text.ts';
+import { describeGainAndPrice, invertChange } from './decision.ts';
+import { describeSmallLoad, listLoadWarnings } from './load-text.ts';
 
 export type StopReason =
   /** The result is conclusive. */
@@ -110,11 +117,11 @@ export function describeMethod({
 }
 
 function describeDisturbances({ names, runs, report }: ComparisonResult): readonly string[] {
-  const { metric, medians } = report.primary;
+  const { metric, estimates } = report.primary;
   const unsettled = new Set(runs.filter((run) => run.hasSettled === false).map(({ pair }) => pair));
   return [
     ...report.disturbed.map(({ run: { variant, pair, directory }, value }) => {
-      const [found, typical] = [value, medians[variant]].map((one) =>
+      const [found, typical] = [value, estimates[variant]].map((one) =>
         formatMetricValue(metric, one),
       );
       const where = directory === null ? '' : `: ${directory}`;
@@ -142,6 +149,18 @@ export function describeVerdict(result: ComparisonResult): string {
   const answer = describeMetricComparison(primary, pairNs);
   const tradeOff = findQualifiedTradeOff(result);
   return tradeOff === undefined ? answer : `${answer}; ${describeTradeOff(tradeOff, primary)}`;
+}
+
+/** Names the best variant with its gain and its price, or else the limit of "no difference". */
+export function describeDecision(result: ComparisonResult): readonly string[] {
+  const { names, runs, report } = result;
+  const answer = classifyComparison(report.primary);
+  if (answer === 'no difference') return describeSmallLoad(runs);
+  if (answer === 'cannot tell' || findDisqualifiedWinner(result, report.primary)) return [];
+  const changes = [report.primary, ...report.others].map(toChange);
+  return answer === 'better'
+    ? [`Best: ${names[1]}, with ${describeGainAndPrice(names[0], changes)}`]
+    : [`Best: ${names[0]}, with ${describeGainAndPrice(names[1], changes.map(invertChange))}`];
 }
 
 /** A disqualified variant is not better in any metric, so it offers no trade-off. */
@@ -213,6 +232,8 @@ function describeStopReason({ ending, report, precision, names, unit }: Comparis
 /** Returns the lines that every report format prints below the metrics. */
 export function listDetailLines(result: ComparisonResult): readonly string[] {
   const { errors, correctness, disturbances, programs, method, ending } = describeResult(result);
-  const warnings = (result.warnings ?? []).map((text) => `Warning: ${text}.`);
+  const warnings = [...(result.warnings ?? []), ...listLoadWarnings(result.names, result.runs)].map(
+    (text) => `Warning: ${text}.`,
+  );
   return [...warnings, ...errors, ...correctness, ...disturbances, ...programs, ...method, ending];
 }

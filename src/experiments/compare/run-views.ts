@@ -1,4 +1,3 @@
-import { median } from '../../analysis/statistics/center.ts';
 import { toKnownExitCode } from '../../lib/exit-codes.ts';
 import type { Chart, ChartAxis, ChartPoint } from '../../report/browser/chart-data.ts';
 import { renderFolded, renderLink, renderTable } from '../../report/html/result-page.ts';
@@ -39,11 +38,12 @@ export function metricCell(
   return { content: formatMetricValue(metric, value), sortValue: value ?? undefined };
 }
 
-/** Plots a metric with one row for each variant: a dot for each run, and the median below them. */
+/** Plots a metric with one row for each variant: a dot for each run, and the estimate below them. */
 export function buildDistributionChart(
   metric: ShownMetric,
   { names, runs, noun, linkTo }: RunSet,
   rowLabel: string,
+  estimates: readonly (number | null | undefined)[],
 ): Chart {
   const dots = runs.flatMap((run): ChartPoint[] => {
     const value = run.values[metric.name];
@@ -61,11 +61,17 @@ export function buildDistributionChart(
       },
     ];
   });
-  const medians = names.flatMap((name, variant): ChartPoint[] => {
-    const x = median(dots.filter(({ y }) => Math.round(y) === variant).map((dot) => dot.x));
+  const centers = names.flatMap((name, variant): ChartPoint[] => {
+    const x = estimates[variant] ?? null;
     return x === null
       ? []
-      : [{ x, y: variant + 0.26, description: `${name}, median: ${formatMetricValue(metric, x)}` }];
+      : [
+          {
+            x,
+            y: variant + 0.26,
+            description: `${name}, estimate: ${formatMetricValue(metric, x)}`,
+          },
+        ];
   });
   return {
     title: metric.title,
@@ -73,7 +79,7 @@ export function buildDistributionChart(
     y: { label: rowLabel, categories: names },
     series: [
       { name: 'run', marks: 'dots', points: dots },
-      { name: 'median', marks: 'dots', points: medians },
+      { name: 'estimate', marks: 'dots', points: centers },
     ],
   };
 }

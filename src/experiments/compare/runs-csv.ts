@@ -1,6 +1,6 @@
 import { stringify } from 'csv-stringify/sync';
 import type { MeasuredRun } from './comparison-report.ts';
-import { isMedianOfOneType, type MetricDefinition } from './metrics.ts';
+import { isLagMetric, isMedianOfOneType, type MetricDefinition } from './metrics.ts';
 import { escapeSpreadsheetFormula } from '../../report/csv-cells.ts';
 
 /** Formats `runs.csv`, with one row per run. Times are in nanoseconds, shares from 0 to 1. */
@@ -52,8 +52,10 @@ export function runCsvFields(
   ];
 }
 
-/** The medians of the operation types follow the counts, because programs may read columns by position. */
+/** The medians of the operation types and the lags follow the counts, because programs may read columns by position. */
 function countLeadingMetrics(metrics: readonly MetricDefinition[]): number {
-  const first = metrics.findIndex(({ name }, i) => i > 0 && isMedianOfOneType(name));
+  const first = metrics.findIndex(
+    ({ name }, i) => i > 0 && (isMedianOfOneType(name) || isLagMetric(name)),
+  );
   return first === -1 ? metrics.length : first;
 }

@@ -12,12 +12,13 @@ import { type PerformRunFunction, performRun, resolveRunFlags } from '../run/run
 import type { MeasuredRun } from './comparison-report.ts';
 import {
   INTERRUPT_MESSAGE,
+  createBenchControl,
   createRunView,
   type ProgressLabel,
   sendSeriesProgress,
 } from './live.ts';
 import { readMeasuredRun } from './measured-run.ts';
-import { isThroughputMetric, type MetricDefinition } from './metrics.ts';
+import { isLagMetric, isThroughputMetric, type MetricDefinition } from './metrics.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { type ExperimentControl, sendStart, sendProgress, withoutResults } from '../control.ts';
 import {
@@ -26,8 +27,17 @@ import {
   omitOptions,
   mergeOptions,
 } from '../../lib/options/values.ts';
-import { parseRunArgs } from '../../lib/options/command-line.ts';
+import { optionsToArgs, parseRunArgs } from '../../lib/options/command-line.ts';
 import { addMaelstromDefaults } from '../run/implied-options.ts';
+import {
+  type BenchTemplate,
+  createBenchTemplate,
+  loadFlagsToArgs,
+  pickLoadFlags,
+} from './bench-load.ts';
+import type { LoadFlags } from '../bench/load-flags.ts';
+import { runComparedBench } from '../bench/bench.ts';
+import { mergeSettingWarnings } from '../run/system.ts';
 
 interface PlannedPairRun {
   /** 0 is the reference variant and 1 the candidate. */
@@ -36,9 +46,13 @@ interface PlannedPairRun {
   readonly seed: string;
 }
 
-type FaultAndMetricFlags = Pick<RunFlags, 'target' | 'nemesis' | 'schedule'> & {
-  readonly metric?: string;
-};
+type FaultAndMetricFlags = Pick<
+  RunFlags,
+  'target' | 'nemesis' | 'schedule' | 'workload' | 'dryRun'
+> &
+  LoadFlags & {
+    readonly metric?: string;
+  };
 
 /** The command line of `gong compare` or `gong sweep`, which both perform a series of runs. */
 export interface SeriesCommandLine<Flags extends FaultAndMetricFlags = FaultAndMetricFlags> {
@@ -56,14 +70,41 @@ export interface VariantRunOptions {
   readonly options: GivenOptions;
   readonly flags: RunFlags;
   readonly config: RunConfig;
+  /** Present with the load of a benchmark. `flags` and `config` then describe its canary clients. */
+  readonly bench?: BenchTemplate;
+}
+
+export function listVariantWarnings(variants: readonly VariantRunOptions[]): readonly string[] {
+  const ofLoad = variants.flatMap(({ bench }) => bench?.config.warnings ?? []);
+  return [...mergeSettingWarnings(variants), ...new Set(ofLoad)];
+}
+
+/** Returns the command line, without `gong`, that performs one run of a variant. */
+export function templateToArgs({ options, bench }: VariantRunOptions): readonly string[] {
+  if (bench === undefined) return ['run', ...optionsToArgs(options)];
+  const { operations, connections, measuredMs, workloadFile } = bench.config;
+  // A benchmark has other defaults than a comparison.
+  const load = {
+    ...bench.flags,
+    ...(workloadFile === undefined && { operations: operations.map(({ name }) => name).join() }),
+    connections: connections.join(),
+  };
+  const others = { duration: `${measuredMs}ms`, ...omitOptions(options, ['nemesis']) };
+  return ['bench', ...loadFlagsToArgs(load), ...optionsToArgs(others)];
 }
 
 /** @param words - the arguments of a variant, as the user wrote them */
 export async function createRunTemplate(
+  request: SeriesCommandLine,
   shared: readonly GivenOptions[],
   words: readonly string[] = [],
 ): Promise<VariantRunOptions> {
   const options = mergeOptions(...shared, parseRunArgs(words));
+  const load = pickLoadFlags(request.flags);
+  if (load !== undefined) {
+    const bench = await createBenchTemplate(load, options, request.flags.dryRun === true);
+    return { options, bench, flags: bench.config.runFlags, config: bench.config.run };
+  }
   const flags = resolveRunFlags({ options });
   return { options, flags, config: await readRunConfig({ ...flags, seed: '0' }) };
 }
@@ -81,6 +122,8 @@ export function listSharedOptions(
   settings: readonly string[],
   seconds = 5,
 ): readonly GivenOptions[] {
+  if (pickLoadFlags(request.flags) !== undefined)
+    return [omitOptions(request.options, UNFORWARDED_OPTIONS), { set: settings }];
   const { target, nemesis, schedule, metric = '' } = request.flags;
   // Use the shortest duration that fits the faults: many short runs beat a few long ones.
   const planned = nemesis === 'none' ? seconds : Math.max(12, 6 * nemesis.split(',').length);
@@ -118,10 +161,19 @@ export class SeriesRunner {
 
   /** Performs one run on a fresh cluster. If it throws, the error is printed and has no metrics. */
   measureRun(run: SeriesRunSpec, label: ProgressLabel): Promise<MeasuredRun> {
-    return this.#performAndMeasure(run, {
-      view: createRunView(this.control, label),
-      seeksOverlap: true,
-    });
+    const { template, seed, resultsDir } = run;
+    if (template.bench === undefined)
+      return this.#performAndMeasure(run, {
+        view: createRunView(this.control, label),
+        seeksOverlap: true,
+      });
+    // The probe must burden all variants alike.
+    const measuresLag = this.#metrics.some(({ name }) => isLagMetric(name));
+    const flags = { ...template.bench.flags, seed, resultsDir, measuresLag };
+    const argv = [...templateToArgs(template), '--seed', seed];
+    return this.#measure(run, () =>
+      runComparedBench(flags, argv, createBenchControl(this.control, label)),
+    );
   }
 
   /** Performs two runs at once, each on a fresh cluster. Returns them in the given order. */
@@ -155,25 +207,35 @@ export class SeriesRunner {
     return runs;
   }
 
-  async #performAndMeasure(
+  #performAndMeasure(
     run: SeriesRunSpec,
     hooks: RunHooks,
     moduleScope?: string,
   ): Promise<MeasuredRun> {
-    const { variant, pair, seed, resultsDir } = run;
+    const { template, seed, resultsDir } = run;
+    const unrecorded = {
+      resultsDir,
+      ...(moduleScope !== undefined && { moduleScope }),
+      ...(isLagMetric(this.#metrics[0]?.name ?? '') && { measuresLag: true }),
+    };
+    const request = {
+      options: { ...template.options, seed },
+      unrecorded,
+      hooks: { ...hooks, isQuiet: true },
+    };
+    return this.#measure(run, () => this.#perform(request, withoutResults(this.control)));
+  }
+
+  async #measure(
+    { variant, pair, seed }: SeriesRunSpec,
+    perform: () => Promise<{ readonly exit: ExitCode; readonly directory?: string }>,
+  ): Promise<MeasuredRun> {
     const unmeasured = (exit: ExitCode, why: string | null): MeasuredRun => {
       const unknown = { directory: null, startedAt: null };
       return { variant, pair, seed, ...unknown, exit, kept: null, values: {}, why };
     };
     try {
-      const { exit, directory } = await this.#perform(
-        {
-          options: { ...run.template.options, seed },
-          unrecorded: { resultsDir, ...(moduleScope !== undefined && { moduleScope }) },
-          hooks: { ...hooks, isQuiet: true },
-        },
-        withoutResults(this.control),
-      );
+      const { exit, directory } = await perform();
       if (directory === undefined) return unmeasured(exit, null);
       return await readMeasuredRun(directory, { variant, pair }, this.#metrics, exit);
     } catch (error) {

@@ -5,6 +5,7 @@ import { readOutcomeDocument } from '../outcome/stored-outcome.ts';
 import type { OverallOutcome } from '../outcome/outcome.ts';
 import type { ViolationCounts } from './correctness.ts';
 import { COMPARISON_SCHEMA_VERSION, type ComparisonDocument } from './document.ts';
+import { estimateValues } from './estimates.ts';
 
 type Variant = ComparisonDocument['variants'][number];
 
@@ -20,7 +21,7 @@ export interface StoredComparison
       ComparisonDocument,
       'directory' | 'sentence' | 'headline' | 'ended' | 'precision' | 'runs'
     >,
-    Partial<Pick<ComparisonDocument, 'details' | 'method'>> {
+    Partial<Pick<ComparisonDocument, 'details' | 'method' | 'decision' | 'setup'>> {
   readonly variants: readonly (ViolationCounts &
     Pick<Variant, 'name'> &
     Partial<Pick<Variant, 'operations' | 'failsMoreOften'>>)[];
@@ -60,6 +61,8 @@ const COMPARISON_SCHEMA = z.object({
   sentence: z.string(),
   headline: z.string().optional(),
   details: z.array(z.string()).optional(),
+  decision: z.array(z.string()).optional(),
+  setup: z.array(z.string()).optional(),
   precision: z.number(),
   variants: z.tuple([VARIANT_SCHEMA, VARIANT_SCHEMA]),
   primary: METRIC_SCHEMA,
@@ -74,7 +77,9 @@ export async function readStoredComparison(directory: string): Promise<StoredCom
     COMPARISON_SCHEMA,
   );
   if (document !== undefined)
-    return Object.hasOwn(document, 'headline') ? document : addMissingFields(document);
+    return addEstimates(
+      Object.hasOwn(document, 'headline') ? document : addMissingFields(document),
+    );
   throw usageError({
     code: 'GONG-E354',
     what: `cannot read the comparison in ${directory}`,
@@ -103,4 +108,18 @@ function addMissingFields(stored: StoredComparison): StoredComparison {
     primary: complete(stored.primary),
     others: stored.others.map(complete),
   };
+}
+
+/** Older results have only the medians. */
+function addEstimates(stored: StoredComparison): StoredComparison {
+  const complete = (one: StoredMetricComparison): StoredMetricComparison => {
+    const variants = stored.variants.map(({ name }, i) => ({
+      values: stored.runs.flatMap((run) =>
+        run.variant === name ? (run.values[one.metric] ?? []) : [],
+      ),
+      ratio: i === 0 ? null : one.ratio,
+    }));
+    return { ...one, ...estimateValues({ ...one, name: one.metric }, variants) };
+  };
+  return { ...stored, primary: complete(stored.primary), others: stored.others.map(complete) };
 }

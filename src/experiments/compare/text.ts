@@ -1,28 +1,49 @@
 import { describeMethodChoice } from './method.ts';
 import type { ComparisonResult } from './result.ts';
 import { escapeMarkdown } from '../../report/markdown.ts';
-import { formatDuration } from '../../lib/duration.ts';
 import { formatBlocksAsMarkdown, formatBlocksAsText } from '../../report/text/result-page.ts';
 import type { OverallOutcome } from '../outcome/outcome.ts';
 import { buildComparisonDocument } from './document.ts';
 import { buildComparisonBlocks } from './page.ts';
 import type { ComparisonPlan } from './plan.ts';
+import { describeRunLoad, listLoadLines } from './load-text.ts';
+import type { VariantRunOptions } from './series.ts';
+import { benchSettingsForManifest } from '../bench/config.ts';
+import { findClientIsolation } from '../run/isolation-flag.ts';
+import { collectEffectiveSettings } from '../run/recorded-settings.ts';
 
 export function describeComparisonPlan(
   { variants, metrics, ...choice }: ComparisonPlan,
   { precision, maxTime }: { readonly precision: string; readonly maxTime: string },
 ): string {
   const [base, other] = variants;
-  const { workload, durationNs, load, plan } = base.config;
-  const pace = load.ratePerSecond === undefined ? 'closed loop' : `${load.ratePerSecond}/s`;
-  const faults = plan.length === 0 ? 'no faults' : `${plan.length} faults`;
   return [
     `gong compare  ${other.name} against ${base.name}`,
-    `  runs     ${workload.name}, ${pace}, ${formatDuration(durationNs)} each, ${faults}`,
-    `  method   ${describeMethodChoice(choice)}`,
-    `  metric   ${metrics[0].title}, precision ${precision}, time limit ${maxTime}`,
+    ...listPlannedLoadLines([base.name, other.name], variants).map((line) => `  ${line}`),
+    `  method: ${describeMethodChoice(choice)}`,
+    `  metric: ${metrics[0].title}, precision ${precision}, time limit ${maxTime}`,
     '',
   ].join('\n');
+}
+
+export function listPlannedLoadLines(
+  names: readonly string[],
+  variants: readonly VariantRunOptions[],
+): readonly string[] {
+  const runs = variants.map(({ config, flags, bench }, variant) => ({
+    variant,
+    setup: describeRunLoad({
+      workload: config.workload.name,
+      nodes: config.nodes,
+      plan: config.plan,
+      clientIsolation: findClientIsolation(config) ?? config.isolation,
+      config: {
+        ...collectEffectiveSettings(flags, config),
+        ...(bench && benchSettingsForManifest(bench.config)),
+      },
+    }),
+  }));
+  return listLoadLines(names, runs);
 }
 
 export function formatComparisonText(result: ComparisonResult, outcome: OverallOutcome): string {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { decideComparisonOutcome } from './compare.ts';
 import { compareRuns } from './comparison-report.ts';
 import { buildComparisonDocument } from './document.ts';
-import { selectMetrics } from './plan.ts';
+import { selectMetrics } from './select-metrics.ts';
 import { makeCountsWithFailures, sampleComparison } from './testing/sample-comparison.ts';
 import { isTradeOffSuspected } from './trade-off.ts';
 
@@ -20,7 +20,7 @@ function compare(read: number, write: number, { pairs = 10, noise = 0.01, failed
       },
     }),
   });
-  const metrics = selectMetrics(undefined, false, ['read', 'write']);
+  const metrics = selectMetrics(undefined, { hasFaults: false, functions: ['read', 'write'] });
   const result = { ...sample, report: compareRuns(sample.runs, metrics, 0.05) };
   const outcome = decideComparisonOutcome(result, []);
   return {

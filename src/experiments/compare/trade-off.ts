@@ -1,5 +1,5 @@
 import { ROBUST_SAMPLES_MIN } from '../../analysis/statistics/center.ts';
-import { classifyComparison, describeRatio } from './answer.ts';
+import { classifyComparison, describeChange, toChange } from './answer.ts';
 import type { MetricComparison, MetricComparisonSet } from './comparison-report.ts';
 import { isMedianOfOneType } from './metrics.ts';
 
@@ -31,8 +31,8 @@ export function describeTradeOff(tradeOff: TradeOff, primary: MetricComparison):
 }
 
 function listDifferences(side: readonly MetricComparison[]): string {
-  const named = side.slice(0, NAMED_METRICS_MAX).map(({ metric, comparison: { ratio } }) => {
-    return `${metric.title} ${describeRatio({ ratio, low: null, high: null }, '')}`;
+  const named = side.slice(0, NAMED_METRICS_MAX).map((one) => {
+    return `${one.metric.title} ${describeChange({ ...toChange(one), low: null, high: null }, '')}`;
   });
   const more = side.length - named.length;
   return `${named.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;

@@ -42,6 +42,14 @@ export function applyIsolationFlag(
   });
 }
 
+/** Returns the level of the clients' operations; undefined if the store has no levels. */
+export function findClientIsolation(
+  run: Omit<CheckedRun, 'workload'> & { readonly settings: Readonly<Record<string, unknown>> },
+): string | undefined {
+  const level = run.settings[run.target.isolation?.setting ?? ''];
+  return typeof level === 'string' ? level : run.promise.isolation;
+}
+
 interface CheckedRun {
   readonly target: Target;
   readonly promise: ConsistencyPromise;

@@ -39,6 +39,7 @@ export function planLagMeasurement(
     if (unit !== 'ns') return CATCH_UP_WAIT_NS;
     return metric.statistic === 'max' ? limit : Math.max(limit, CATCH_UP_WAIT_NS);
   });
+  if (flags.measuresLag === true) waitsNs.push(CATCH_UP_WAIT_NS);
   const hasLimit = waitsNs.length > 0;
   const needsCatchUp = hasLimit || workload.polling !== undefined || replicasBehind.length > 0;
   const mayKeepKeys = hasWeakReads && flags.keyOps === DEFAULT_RUN_FLAGS.keyOps;

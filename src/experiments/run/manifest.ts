@@ -15,6 +15,7 @@ import { locateProgram } from './tested-program.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
 import { parseStoredArgs } from '../../lib/options/command-line.ts';
 import { digestCheckTerms } from './check-terms.ts';
+import { findClientIsolation } from './isolation-flag.ts';
 
 export interface ManifestInputs {
   readonly flags: RunFlags;
@@ -82,10 +83,11 @@ export async function recordServerSettings(path: string, config: RunConfig): Pro
 
 function describeCheck(
   config: RunConfig,
-): Pick<Manifest, 'model' | 'isolation' | 'allow' | 'documented'> {
+): Pick<Manifest, 'model' | 'isolation' | 'clientIsolation' | 'allow' | 'documented'> {
   return {
     model: config.model,
     ...(config.isolation === undefined ? undefined : { isolation: config.isolation }),
+    clientIsolation: findClientIsolation(config),
     ...(config.allow && { allow: config.allow }),
     documented: {
       ...documentedAnomalies(config.promise, config.workload),

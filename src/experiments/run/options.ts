@@ -67,6 +67,7 @@ import { needsOf } from '../../analysis/checks/table.ts';
 import { warnOfIrreversibleFaults } from './footprint.ts';
 import { nameNodes } from '../../clusters/launch-request.ts';
 import { countReadNodes, planLagMeasurement, whyNoStalenessMetric } from './lag-measurement.ts';
+import { readYcsbProperties } from './ycsb-properties.ts';
 
 export type { RunFlags };
 
@@ -145,6 +146,14 @@ export async function readRunConfig(
       what: `this command takes one workload, not --workload ${file}`,
       why: 'only gong run combines several workloads in one run',
       fix: 'pass one of the workloads',
+    });
+  }
+  if (isModulePath(file) && readYcsbProperties(file) !== undefined) {
+    throw usageError({
+      code: 'GONG-E981',
+      what: `${file} is a YCSB workload file`,
+      why: 'such a file describes the load of a measurement, and has no model for a check',
+      fix: 'pass the file to gong bench, or to gong compare or gong sweep outside their variants',
     });
   }
   const isCustom = isModulePath(file) && bin === undefined;

@@ -4,9 +4,10 @@ import {
   type PairedComparisonResult,
   SIGNIFICANCE_LEVEL,
 } from '../../analysis/statistics/comparison.ts';
-import { runsOfVariant } from '../compare/comparison-report.ts';
+import { metricValues, runsOfVariant } from '../compare/comparison-report.ts';
 import { type MetricDefinition, metricFloor } from '../compare/metrics.ts';
 import type { SweepRun } from './sweep-run.ts';
+import { estimateValues, type ValueEstimates } from '../compare/estimates.ts';
 
 /** A combination wins only by more than this share, or if its lead might be as large. */
 const PRECISION = 0.05;
@@ -36,7 +37,23 @@ export class CombinationComparer {
       );
       return first === undefined || second === undefined ? [] : [{ base: first, other: second }];
     });
-    return comparePairs(pairs, { precision: PRECISION, alpha: this.#alpha, isFixedSample: true });
+    return comparePairs(pairs, {
+      precision: PRECISION,
+      alpha: this.#alpha,
+      isFixedSample: true,
+      resolution: metric.resolution,
+    });
+  }
+
+  /** @param combinations - those of this load, starting with the reference */
+  estimate(combinations: readonly number[], metric: MetricDefinition): ValueEstimates {
+    return estimateValues(
+      metric,
+      combinations.map((one) => ({
+        values: metricValues(runsOfVariant(this.#runs, one), metric),
+        ratio: this.compare(this.#reference, one, metric).ratio,
+      })),
+    );
   }
 
   /** Returns whether a combination is significantly better than each of at least one rival. */

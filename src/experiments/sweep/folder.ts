@@ -5,7 +5,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
-import { selectOverallMetrics } from '../compare/plan.ts';
+import { selectMetrics } from '../compare/select-metrics.ts';
 import type { SweepRun } from './sweep-run.ts';
 import { describeHardware } from '../../results/machine.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
@@ -36,6 +36,8 @@ export function buildSweepDefinition(plan: SweepPlan): SweepDefinition {
     metric,
     method,
     hasFaults,
+    pace,
+    showsLag,
     inputs,
   } = plan;
   const identity = { words: sharedArgs, dimensions, repeat, seed, metric };
@@ -46,6 +48,8 @@ export function buildSweepDefinition(plan: SweepPlan): SweepDefinition {
     id,
     ...identity,
     hasFaults,
+    pace,
+    showsLag,
     method,
     shard,
     machine,
@@ -53,11 +57,9 @@ export function buildSweepDefinition(plan: SweepPlan): SweepDefinition {
   };
 }
 
-export function listSweepMetrics({
-  metric,
-  hasFaults,
-}: SweepDefinition): readonly MetricDefinition[] {
-  return selectOverallMetrics(metric?.name, hasFaults, metric?.functions ?? []);
+export function listSweepMetrics(definition: SweepDefinition): readonly MetricDefinition[] {
+  const { name, functions = [] } = definition.metric ?? {};
+  return selectMetrics(name, { ...definition, functions }, definition.pace !== undefined);
 }
 
 /** Returns `results/sweep/<id>` plus the shard. The same command line gets the same path. */

@@ -10,6 +10,7 @@ import type { RunConfig } from '../run/options.ts';
 import { locateProgram } from '../run/tested-program.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
 import { optionsToArgs } from '../../lib/options/command-line.ts';
+import { readYcsbProperties } from '../run/ycsb-properties.ts';
 
 /** The SHA-256 of each input that sweep results depend on besides the command line, by name. */
 export type InputDigests = Readonly<Record<string, string>>;
@@ -116,7 +117,12 @@ function findCommandLineFiles({ config, options }: RunConfigAndArgs): {
     (file) => file ?? [],
   );
   return {
-    files: [...candidates(words, '.').filter(isHashableInputFile), ...ofLaunch, ...programs],
+    files: [
+      ...(readYcsbProperties(options.workload) ? [path.resolve(options.workload ?? '')] : []),
+      ...candidates(words, '.').filter(isHashableInputFile),
+      ...ofLaunch,
+      ...programs,
+    ],
     hasProgram:
       startsNodes && !isUserImage && (!samplesLaunch || (launch !== undefined && !isIndirect)),
   };

@@ -19,8 +19,8 @@ import {
   type Shard,
 } from './matrix.ts';
 import { splitCommonAndVariedSettings } from '../compare/variants.ts';
-import { formatDuration, SECOND } from '../../lib/duration.ts';
-import { parseVariantOrThrow, selectOverallMetrics } from '../compare/plan.ts';
+import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { parseVariantOrThrow } from '../compare/plan.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseIntegerFlag, splitSetting } from '../run/flag-values.ts';
 import { digestInputs, type InputDigests } from './inputs.ts';
@@ -32,6 +32,9 @@ import {
 } from '../compare/series.ts';
 import { optionsToArgs } from '../../lib/options/command-line.ts';
 import type { RunFlags } from '../run/options.ts';
+import { findMetricScope, type MetricScope, selectMetrics } from '../compare/select-metrics.ts';
+import { loadFlagsToArgs } from '../compare/bench-load.ts';
+import type { LoadFlags } from '../bench/load-flags.ts';
 
 /** A sweep with more runs is probably a mistake, or should be sharded. */
 const SWEEP_RUNS_MAX = 1000;
@@ -39,10 +42,14 @@ const SWEEP_RUNS_MAX = 1000;
 const RUN_OVERHEAD_NS = 6 * SECOND;
 /** A simultaneous run also includes a warm-up and a closed-loop turn. */
 const SIMULTANEOUS_TIME_FACTOR = 1.3;
+const KNEE_MEASUREMENTS_TYPICAL = 16;
 
 /** The plan of a sweep. The same command line always yields the same plan. */
 export interface SweepPlan
-  extends SweepMatrix, MethodChoice, Pick<SweepDefinition, 'metric' | 'hasFaults'> {
+  extends
+    SweepMatrix,
+    MethodChoice,
+    Pick<SweepDefinition, 'metric' | 'hasFaults' | 'pace' | 'showsLag'> {
   readonly sharedArgs: readonly string[];
   /** The run options of each combination, by its index. */
   readonly templates: readonly VariantRunOptions[];
@@ -58,7 +65,7 @@ export interface SweepPlan
 }
 
 /** The parsed options of `gong sweep`, including those inherited from `gong run`. */
-export interface SweepFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodFlags {
+export interface SweepFlags extends Omit<RunFlags, 'duration' | 'rate'>, MethodFlags, LoadFlags {
   readonly metric?: string;
   readonly variant: readonly string[];
   readonly repeat: string;
@@ -76,23 +83,22 @@ export async function planSweep(request: SeriesCommandLine<SweepFlags>): Promise
   const matrix = { dimensions, repeat };
   const count = Math.ceil(countSweepRuns(matrix) / (shard?.count ?? 1));
   const shared = listSharedOptions(request, common);
-  const sharedArgs = shared.flatMap(optionsToArgs);
+  const sharedArgs = [...shared.flatMap(optionsToArgs), ...loadFlagsToArgs(flags)];
   if (count > SWEEP_RUNS_MAX && flags.force !== true) {
-    const { config } = await createRunTemplate(shared);
-    throw tooManyRunsError(count, count * (config.durationNs + RUN_OVERHEAD_NS));
+    const template = await createRunTemplate(request, shared);
+    throw tooManyRunsError(count, count * (estimateLoadNs(template) + RUN_OVERHEAD_NS));
   }
   const templates: VariantRunOptions[] = [];
   for (const choices of listCombinations(dimensions)) {
     const args = choices.flatMap((choice) => choice.words);
-    templates.push(await createRunTemplate(shared, args));
+    templates.push(await createRunTemplate(request, shared, args));
   }
-  const configs = templates.map(({ config }) => config);
   const references = findReferences(listCombinations(dimensions).map(buildCombinationLabels));
   const choice = chooseMethod(
     references.map((reference, i) => templates.filter((_, j) => j === reference || j === i)),
     flags,
   );
-  const longestNs = configs.reduce((max, { durationNs }) => Math.max(max, durationNs), 0);
+  const longestNs = templates.reduce((max, one) => Math.max(max, estimateLoadNs(one)), 0);
   const runNs =
     (choice.method === 'simultaneous' ? SIMULTANEOUS_TIME_FACTOR : 1) *
     (longestNs + RUN_OVERHEAD_NS);
@@ -104,10 +110,11 @@ export async function planSweep(request: SeriesCommandLine<SweepFlags>): Promise
   const seed = flags.seed ?? '1';
   const all = planSweepRuns(matrix, seed);
   const runs = shard === undefined ? all : selectShardRuns(all, shard);
-  const hasFaults = configs.some(({ plan }) => plan.length > 0);
-  const functions = configs[0]?.workload.functions ?? [];
-  const metrics = selectOverallMetrics(flags.metric, hasFaults, functions);
-  const metric = flags.metric === undefined ? undefined : { name: metrics[0].name, functions };
+  const scope = findMetricScope(templates, flags.metric);
+  const { functions, ...stored } = scope;
+  const metrics = selectMetrics(flags.metric, scope, scope.pace !== undefined);
+  const metric =
+    (flags.metric ?? scope.pace) === undefined ? undefined : { name: metrics[0].name, functions };
   return {
     ...matrix,
     ...choice,
@@ -117,12 +124,21 @@ export async function planSweep(request: SeriesCommandLine<SweepFlags>): Promise
     seed,
     shard,
     runs,
-    hasFaults,
+    ...stored,
     metric,
     metrics,
     runNs,
     inputs,
   };
+}
+
+/** The time of a load phase is unknown before the first run. */
+function estimateLoadNs({ config, bench }: VariantRunOptions): number {
+  if (bench === undefined) return config.durationNs;
+  const { warmUpMs, measuredMs, knee } = bench.config;
+  return (
+    (warmUpMs + measuredMs * (knee === undefined ? 1 : KNEE_MEASUREMENTS_TYPICAL)) * MILLISECOND
+  );
 }
 
 function parseSweepDimensions({ set, variant }: SweepFlags): {
@@ -181,7 +197,7 @@ function tooManyRunsError(count: number, ns: number): Error {
 export const SWEEP_SCHEMA_VERSION = 1;
 
 /** The format of `sweep.json`. Shards of one sweep differ only in `shard` and `machine`. */
-export interface SweepDefinition {
+export interface SweepDefinition extends Omit<MetricScope, 'functions'> {
   readonly schema: typeof SWEEP_SCHEMA_VERSION;
   /** A hash of the arguments, dimensions, repetitions, seed and metric. */
   readonly id: string;
@@ -189,7 +205,6 @@ export interface SweepDefinition {
   readonly dimensions: readonly SweepDimension[];
   readonly repeat: number;
   readonly seed: string;
-  readonly hasFaults: boolean;
   /** The value of `--metric`, and the operations of the workload that it may name. */
   readonly metric?: { readonly name: string; readonly functions: readonly string[] } | undefined;
   /** Absent in older sweeps, which are sequential. */

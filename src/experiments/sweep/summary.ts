@@ -7,6 +7,8 @@ import type { SweepRun } from './sweep-run.ts';
 import type { SweepResult } from './text.ts';
 import { parseStoredArgs } from '../../lib/options/command-line.ts';
 import { namesRunningCluster } from '../run/endpoints-flag.ts';
+import { describeSweepDecision } from './decision.ts';
+import { listLoadLines, listLoadWarnings } from '../compare/load-text.ts';
 
 export type RunsByNumber = ReadonlyMap<number, SweepRun>;
 
@@ -32,5 +34,18 @@ export function summarizeSweep(
     ...dimensions.flatMap(({ choices }) => choices.flatMap((one) => one.words)),
   ];
   const unit = namesRunningCluster(parseStoredArgs(args).options) ? 'time-block' : 'cluster';
-  return { metrics, combinations, cells, done: done.size, repeat, programs, method, unit };
+  const names = planned.map(({ name }) => name);
+  return {
+    decision: describeSweepDecision(combinations, runs, metrics),
+    setup: listLoadLines(names, runs),
+    warnings: listLoadWarnings(names, runs),
+    metrics,
+    combinations,
+    cells,
+    done: done.size,
+    repeat,
+    programs,
+    method,
+    unit,
+  };
 }

@@ -1,7 +1,15 @@
-import { median } from '../../analysis/statistics/center.ts';
-import type { PairedComparisonResult } from '../../analysis/statistics/comparison.ts';
+import { estimateCenter, intervalHalfWidth, median } from '../../analysis/statistics/center.ts';
+import {
+  type PairedComparisonResult,
+  SIGNIFICANCE_LEVEL,
+} from '../../analysis/statistics/comparison.ts';
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
-import { hasMetricValues, type MeasuredRun, runsOfVariant } from '../compare/comparison-report.ts';
+import {
+  hasMetricValues,
+  type MeasuredRun,
+  metricValues,
+  runsOfVariant,
+} from '../compare/comparison-report.ts';
 import {
   type ViolationCounts,
   countViolations,
@@ -20,6 +28,14 @@ export interface MedianAndRange {
   readonly max: number;
 }
 
+/** The value that all tables and charts show. See `estimateValues`. */
+export interface CombinationEstimate {
+  readonly value: number | null;
+  readonly isAbsolute: boolean;
+  /** For the result of a search: its 95 % confidence interval, including the resolution. */
+  readonly interval?: readonly [number, number] | undefined;
+}
+
 /** One choice from each dimension of a sweep. */
 export interface CombinationLabels {
   readonly name: string;
@@ -34,10 +50,13 @@ export interface CombinationReport extends CombinationLabels {
   readonly failed: number;
   /** One entry per metric; null if the metric was not measured. */
   readonly spreads: readonly (MedianAndRange | null)[];
+  readonly estimates: readonly CombinationEstimate[];
+  /** The position by the estimate of the deciding metric, from 1; null if disqualified or unmeasured. */
+  readonly rank: number | null;
   readonly operations: OperationCounts | null;
   /** Why the combination cannot be Pareto-optimal; null if it can. */
   readonly disqualified: string | null;
-  /** Whether the medians are Pareto-optimal among the combinations with the same load. */
+  /** Whether the estimates are Pareto-optimal among the combinations with the same load. */
   readonly isBest: boolean;
   /** Whether the deciding metric is significantly better than that of each such combination. */
   readonly isWinner: boolean;
@@ -85,6 +104,9 @@ export function buildCombinationReports(
     return findDisqualifyingReason(own, rivals.filter(hasNoViolation)) ?? null;
   });
   const isQualified = (variant: number): boolean => disqualifications[variant] === null;
+  const estimates = estimateCombinations(references, runs, metrics);
+  const costOf = (variant: number): number =>
+    (estimates[variant]?.[0]?.value ?? NaN) * (metrics[0]?.isLowerBetter === true ? 1 : -1);
   const all = combinations.map((one, variant): CombinationReport => {
     const combinationRuns = runsOf[variant] ?? [];
     const reference = references[variant] ?? variant;
@@ -95,6 +117,11 @@ export function buildCombinationReports(
       correctness: countViolations(combinationRuns, variant),
       failed: combinationRuns.filter((run) => !hasMetricValues(run)).length,
       spreads: metrics.map((metric) => computeMedianAndRange(combinationRuns, metric)),
+      estimates: estimates[variant] ?? [],
+      rank:
+        isQualified(variant) && !Number.isNaN(costOf(variant))
+          ? 1 + rivals.filter((rival) => costOf(rival) < costOf(variant)).length
+          : null,
       operations: sumOperations(combinationRuns),
       disqualified: disqualifications[variant] ?? null,
       isBest: false,
@@ -114,6 +141,42 @@ export function buildCombinationReports(
   return all.map((one) => ({ ...one, isBest: best.has(one) }));
 }
 
+/** Returns the estimates by combination and metric. */
+function estimateCombinations(
+  references: readonly number[],
+  runs: readonly SweepRun[],
+  metrics: readonly MetricDefinition[],
+): readonly (readonly CombinationEstimate[])[] {
+  const all = references.map((): CombinationEstimate[] => []);
+  for (const [reference, alike] of Map.groupBy(references.keys(), (i) => references[i] ?? i)) {
+    const comparer = new CombinationComparer(runs, reference, 1);
+    for (const metric of metrics) {
+      const { estimates, isAbsolute } = comparer.estimate(alike, metric);
+      for (const [i, variant] of alike.entries()) {
+        const value = estimates[i] ?? null;
+        all[variant]?.push({
+          value,
+          isAbsolute,
+          interval: findSearchInterval(value, runsOfVariant(runs, variant), metric),
+        });
+      }
+    }
+  }
+  return all;
+}
+
+function findSearchInterval(
+  value: number | null,
+  runs: readonly MeasuredRun[],
+  metric: MetricDefinition,
+): CombinationEstimate['interval'] {
+  const values = metricValues(runs, metric);
+  if (metric.resolution === undefined || value === null || values.includes(0)) return undefined;
+  const width = intervalHalfWidth(estimateCenter(values.map(Math.log), true), SIGNIFICANCE_LEVEL);
+  if (width === undefined) return undefined;
+  return [value / Math.exp(width), value * Math.exp(width) * (1 + metric.resolution)];
+}
+
 /** A store that drops acknowledged writes has few errors, so it is no reference for error rates. */
 function hasNoViolation(runs: readonly MeasuredRun[]): boolean {
   return runs.every(({ kept }) => kept !== false);
@@ -131,7 +194,7 @@ function findParetoOptimal(
     .filter((metricIndex) => measured.some(({ spreads }) => spreads[metricIndex] !== null));
   return findParetoFront(
     measured.filter(({ disqualified }) => disqualified === null),
-    ({ spreads }) => metricIndexes.map((metricIndex) => spreads[metricIndex]?.middle ?? null),
+    ({ estimates }) => metricIndexes.map((metricIndex) => estimates[metricIndex]?.value ?? null),
   );
 }
 

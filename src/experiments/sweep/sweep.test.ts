@@ -77,7 +77,7 @@ async function shard(name: string, runNumber: number, overrides: Partial<SweepDe
 test('gong merge combines shards into one sweep and escapes spreadsheet formulas in runs.csv', async () => {
   const shards = [await shard('first', 1), await shard('second', 2)];
   const { exit, stdout } = await gong('merge', ...shards);
-  expect(stdout).toMatch(/a==1 +1 +- +1.00 ms/);
+  expect(stdout).toMatch(/a==1 +1 +1 +- +1.00 ms/);
   expect(exit).toBe(0);
   const csv = readFileSync(path.join(resultsDir, 'sweep/abc/runs.csv'), 'utf8').split('\n');
   expect(csv[1]).toMatch(/^1,'=1,1,1-1,/);

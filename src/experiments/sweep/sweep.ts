@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { hasMetricValues } from '../compare/comparison-report.ts';
 import { describeMethodChoice } from '../compare/method.ts';
-import type { PlannedSweepRun } from './matrix.ts';
+import { listCombinations, type PlannedSweepRun } from './matrix.ts';
 import { exitOfSweepRun, type SweepRun } from './sweep-run.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { exitCodeName } from '../../report/index.ts';
@@ -15,6 +15,7 @@ import { decideSweepOutcome, publishSweep } from './results.ts';
 import { summarizeSweep } from './summary.ts';
 import { findResumableRuns } from './resume.ts';
 import {
+  listVariantWarnings,
   planRunPair,
   SeriesRunner,
   type SeriesCommandLine,
@@ -22,12 +23,13 @@ import {
 } from '../compare/series.ts';
 import { refuseDataLossInSeries } from '../run/data-loss.ts';
 import { sendRemainingKeys, sendSeriesWrites } from '../run/footprint.ts';
-import { mergeSettingWarnings } from '../run/system.ts';
 import { defined } from '../../lib/assert.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
 import type { ProgressLabel } from '../compare/live.ts';
 import { type ExperimentControl, type ExperimentResult, sendNote } from '../control.ts';
 import { formatSweepTable } from './page.ts';
+import { listPlannedLoadLines } from '../compare/text.ts';
+import { buildCombinationLabels } from './sweep-report.ts';
 
 /**
  * Implements `gong sweep`: compares every combination with the first one. A failed run
@@ -55,11 +57,13 @@ export async function runSweepCommand(
     control,
     `  method: ${describeMethodChoice(method === plan.method ? plan : { method })}\n`,
   );
+  const names = listCombinations(plan.dimensions).map((one) => buildCombinationLabels(one).name);
+  for (const line of listPlannedLoadLines(names, plan.templates)) sendNote(control, `  ${line}\n`);
   const configs = plan.templates.map(({ config }) => config);
   sendSeriesWrites(control, configs);
   if (outdated !== undefined)
     sendNote(control, `  the stored runs are not reused: ${sanitizeLine(outdated)}\n`);
-  const warnings = [warning ?? [], mergeSettingWarnings(plan.templates)].flat();
+  const warnings = [warning ?? [], listVariantWarnings(plan.templates)].flat();
   for (const text of warnings) sendNote(control, `  warning: ${text}\n`);
   if (flags.dryRun === true) return { exit: EXIT.pass };
   await refuseDataLossInSeries(configs, control.signal);

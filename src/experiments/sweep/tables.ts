@@ -1,22 +1,24 @@
 import { errorRateOf } from '../../analysis/statistics/operation-counts.ts';
 import { figureTable, type TableBlock, type TableCell } from '../../report/result-page.ts';
-import { describeRatio } from '../compare/answer.ts';
+import { describeChange, formatMetricValue } from '../compare/answer.ts';
 import { formatErrorRate } from '../compare/error-rate.ts';
 import { metricCell } from '../compare/run-views.ts';
-import type { CombinationReport } from './sweep-report.ts';
+import type { CombinationEstimate, CombinationReport } from './sweep-report.ts';
 import { listShownMetrics, type SweepResult } from './text.ts';
 import { findTradeOff, numberCombination } from './trade-off.ts';
+import { pairEstimates } from './decision.ts';
+import type { MetricDefinition } from '../compare/metrics.ts';
 
-export function buildMedianTable(result: SweepResult): TableBlock {
+export function buildEstimateTable(result: SweepResult): TableBlock {
   const shown = listShownMetrics(result);
   const { front } = findTradeOff(result);
-  const numeric = ['runs', 'errors', ...shown.map(({ metric }) => metric.title)];
+  const numeric = ['rank', 'runs', 'errors', ...shown.map(({ metric }) => metric.title)];
   return {
     type: 'table',
-    label: 'Medians of each combination',
+    label: 'Estimates of each combination',
     isSortable: true,
     columns: [
-      { title: 'median of runs' },
+      { title: 'estimate' },
       { title: 'status', isHtmlOnly: true },
       ...numeric.map((title) => ({ title, isNumeric: true })),
     ],
@@ -25,15 +27,24 @@ export function buildMedianTable(result: SweepResult): TableBlock {
       return [
         { content: `${numberCombination(result, one)} ${one.name}`, text: markWinner(one) },
         describeStatus(one, front.has(one)),
+        { content: String(one.rank ?? '-'), sortValue: one.rank ?? undefined },
         { content: String(runs), text: [runs, ...listFailures(one)].join(', '), sortValue: runs },
         {
           content: formatErrorRate(one.operations),
           sortValue: one.operations === null ? undefined : errorRateOf(one.operations),
         },
-        ...shown.map(({ metric, index }) => metricCell(metric, one.spreads[index]?.middle)),
+        ...shown.map(({ metric, index }) => estimateCell(metric, one.estimates[index])),
       ];
     }),
   };
+}
+
+function estimateCell(
+  metric: MetricDefinition,
+  { value, interval }: Partial<CombinationEstimate> = {},
+): TableCell {
+  const range = interval === undefined ? '' : ` (${interval.map(Math.round).join(' to ')})`;
+  return { ...metricCell(metric, value), content: `${formatMetricValue(metric, value)}${range}` };
 }
 
 function listFailures({ correctness: { violated }, failed }: CombinationReport): readonly string[] {
@@ -60,9 +71,12 @@ export function buildDifferenceTables(result: SweepResult): readonly TableBlock[
       [`against ${reference}`, ...shown.map(({ metric }) => metric.title)],
       alike.map((one) => [
         markWinner(one),
-        ...shown.map(({ index }) => {
+        ...shown.map(({ metric, index }) => {
+          const base = result.combinations.find(({ name }) => name === reference);
           const ratio = one.ratios[index];
-          return ratio === undefined ? '-' : describeRatio(ratio, '');
+          return ratio === undefined
+            ? '-'
+            : describeChange({ ...metric, ...ratio, ...pairEstimates(base, one, index) }, '');
         }),
       ]),
     ),

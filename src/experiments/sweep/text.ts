@@ -8,6 +8,11 @@ export interface SweepResult extends Pick<ComparisonResult, 'method' | 'unit'> {
   /** The first metric decides the winner. */
   readonly metrics: readonly MetricDefinition[];
   readonly combinations: readonly CombinationReport[];
+  /** The best combination of each load, with its gain and its price. */
+  readonly decision: readonly string[];
+  /** The load, the data set and the isolation level. */
+  readonly setup: readonly string[];
+  readonly warnings: readonly string[];
   readonly cells: number;
   readonly done: number;
   readonly repeat: number;
@@ -36,7 +41,7 @@ function describeWinners({ metrics, combinations }: SweepResult): readonly strin
       ...(front.length === 0
         ? []
         : [
-            `Pareto front${scope} of the medians, not tested for significance (${weighed.join(', ')}): ${list(front)}`,
+            `Pareto front${scope} of the estimates, not tested for significance (${weighed.join(', ')}): ${list(front)}`,
           ]),
     ];
   });
@@ -47,6 +52,7 @@ export function describeSweepDetails(result: SweepResult): readonly string[] {
   const { combinations, cells, done, repeat, programs, notes = [] } = result;
   return [
     ...describeWinners(result),
+    ...result.warnings.map((text) => `Warning: ${text}.`),
     ...combinations.flatMap(({ name, disqualified }) =>
       disqualified === null ? [] : [`disqualified: ${name}, because ${disqualified}`],
     ),

@@ -6,7 +6,7 @@ import { type CombinationReport, findParetoFront, selectParetoMetrics } from './
 import { listShownMetrics, type SweepResult } from './text.ts';
 
 /** The metrics that are weighed against the deciding one, in order of preference. */
-const COUNTERWEIGHTS = ['cpu', 'p99', 'p50'] as const;
+const COUNTERWEIGHTS = ['visibility(p99)', 'staleness(p99)', 'cpu', 'p99', 'p50'] as const;
 /** In a plot with more points, only those of the front have labels. */
 const LABELLED_POINT_COUNT_MAX = 16;
 
@@ -19,7 +19,7 @@ export interface TradeOff {
 
 /**
  * With leader faults, returns the front that the text reports list. Otherwise the deciding metric
- * is weighed against the CPU time, or against a latency if the CPU time is unknown.
+ * is weighed against the first counterweight that the sweep has measured.
  */
 export function findTradeOff(result: SweepResult): TradeOff {
   const shown = listShownMetrics(result).map(({ metric }) => metric);
@@ -36,7 +36,7 @@ export function findTradeOff(result: SweepResult): TradeOff {
   const metrics = [deciding, other];
   const costsOf = (one: CombinationReport): readonly (number | null)[] =>
     metrics.map((metric) => {
-      const value = middleOf(result, one, metric);
+      const value = estimateOf(result, one, metric);
       return value === null || metric.isLowerBetter ? value : -value;
     });
   const fronts = listContests(result).flatMap(([, rivals]) =>
@@ -109,7 +109,7 @@ function plotCombination(
   axes: readonly MetricDefinition[],
   isLabelled: boolean,
 ): ChartPoint[] {
-  const values = axes.map((metric) => middleOf(result, one, metric));
+  const values = axes.map((metric) => estimateOf(result, one, metric));
   const [x, y] = values;
   if (typeof x !== 'number' || typeof y !== 'number') return [];
   const number = numberCombination(result, one);
@@ -134,10 +134,10 @@ function listContests({
   return [...Map.groupBy(measured, ({ load }) => load)].filter(([, rivals]) => rivals.length > 1);
 }
 
-function middleOf(
+function estimateOf(
   { metrics }: SweepResult,
-  { spreads }: CombinationReport,
+  { estimates }: CombinationReport,
   metric: MetricDefinition,
 ): number | null {
-  return spreads[metrics.indexOf(metric)]?.middle ?? null;
+  return estimates[metrics.indexOf(metric)]?.value ?? null;
 }

@@ -365,7 +365,6 @@ export const RUN_OPTIONS = {
   isolation: {
     value: '<level>',
     affects: 'setup',
-    notIn: ['bench'],
     help: 'transaction isolation level: one that the target offers, or one below its guaranteed level',
   },
   allow: {

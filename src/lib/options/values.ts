@@ -29,6 +29,8 @@ export type RunFlags = GivenOptions &
   Required<Pick<GivenOptions, NamesWith<{ default: string } | { type: 'list' }>>> & {
     /** Set by comparisons: runs with different scopes share no module of a target file. */
     readonly moduleScope?: string;
+    /** Set by comparisons of staleness: every variant measures its lag, and waits for its replicas. */
+    readonly measuresLag?: boolean;
   };
 
 export const OPTION_SPECS: Readonly<Record<OptionName, OptionSpec>> = RUN_OPTIONS;

@@ -7,6 +7,9 @@ const PLOT_HEIGHT_PX = 230;
 const CATEGORY_HEIGHT_PX = 34;
 const MARGINS_PX = { top: 26, right: 28, bottom: 44 } as const;
 const LINE_HEIGHT_PX = 13;
+const LABEL_LINES_MAX = 6;
+/** As in the style sheet. */
+const LABEL_FONT = '12px system-ui, sans-serif';
 const CHARACTER_WIDTH_PX = 6.8;
 const BOLD_CHARACTER_WIDTH_PX = 7.2;
 /** The style sheet defines this many series colours. */
@@ -36,7 +39,7 @@ export function drawEmbeddedChart(figure: HTMLElement): void {
   const redraw = (): void => {
     if (box.clientWidth === width || box.clientWidth === 0) return;
     width = box.clientWidth;
-    box.replaceChildren(drawChart(chart, width));
+    box.replaceChildren(drawChart(chart, width, createTextMeter()));
   };
   redraw();
   new ResizeObserver(() => requestAnimationFrame(redraw)).observe(box);
@@ -58,14 +61,18 @@ function listAxisValues({ series, guides = [] }: Chart, axis: 'x' | 'y'): number
   ];
 }
 
-function drawChart(chart: Chart, width: number): SVGElement {
+function drawChart(chart: Chart, width: number, widthOf: TextMeter): SVGElement {
   const rows = chart.y.categories?.length;
   const { top } = MARGINS_PX;
-  const bottom = top + (rows === undefined ? PLOT_HEIGHT_PX : rows * CATEGORY_HEIGHT_PX);
   const yScale = createScale(chart.y, listAxisValues(chart, 'y'), rows ?? 6);
-  const lengthMax = Math.floor((0.4 * width) / CHARACTER_WIDTH_PX);
-  const yTexts = yScale.ticks.map((tick) => wrap(formatAxisValue(chart.y, tick), lengthMax));
-  const left = Math.max(4, ...yTexts.flat().map(({ length }) => length)) * CHARACTER_WIDTH_PX + 10;
+  const fits = (text: string): boolean => widthOf(text) <= 0.4 * width;
+  const yTexts = yScale.ticks.map((tick) => wrap(formatAxisValue(chart.y, tick), fits));
+  const rowHeight = Math.max(
+    CATEGORY_HEIGHT_PX,
+    ...yTexts.map(({ length }) => length * LINE_HEIGHT_PX + 8),
+  );
+  const bottom = top + (rows === undefined ? PLOT_HEIGHT_PX : rows * rowHeight);
+  const left = Math.max(4 * CHARACTER_WIDTH_PX, ...yTexts.flat().map(widthOf)) + 10;
   const right = width - MARGINS_PX.right;
   const tickCountMax = Math.max(2, Math.floor((right - left) / 80));
   const xScale = createScale(chart.x, listAxisValues(chart, 'x'), tickCountMax);
@@ -114,12 +121,29 @@ function shorten(text: string, lengthMax: number): string {
   return text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text;
 }
 
-/** Breaks a long label into two lines, because the names of categories often differ only at the end. */
-function wrap(text: string, lengthMax: number): string[] {
-  if (text.length <= lengthMax) return [text];
-  const space = text.lastIndexOf(' ', lengthMax);
-  const end = space > lengthMax / 3 ? space : lengthMax;
-  return [text.slice(0, end), shorten(text.slice(end).trim(), lengthMax)];
+/** Breaks a long label into lines, because the names of categories often differ only at the end. */
+function wrap(
+  text: string,
+  fits: (line: string) => boolean,
+  linesLeft = LABEL_LINES_MAX,
+): string[] {
+  if (fits(text)) return [text];
+  let length = 1;
+  while (fits(text.slice(0, length + 1))) length++;
+  if (linesLeft === 1) return [shorten(text, length - 1)];
+  const separator = /^.*[ =._]/.exec(text.slice(0, length))?.[0].length ?? 0;
+  const end = separator > length / 3 ? separator : length;
+  return [text.slice(0, end).trim(), ...wrap(text.slice(end).trim(), fits, linesLeft - 1)];
+}
+
+type TextMeter = (text: string) => number;
+
+/** Digits and capitals are much wider than the average character in some fonts. */
+function createTextMeter(): TextMeter {
+  const context = document.createElement('canvas').getContext('2d');
+  if (context === null) return (text) => text.length * CHARACTER_WIDTH_PX;
+  context.font = LABEL_FONT;
+  return (text) => context.measureText(text).width;
 }
 
 type Pixel = readonly [number, number];

@@ -125,6 +125,8 @@ export function renderChartsFolded(charts: readonly Chart[], openCount = 4): rea
   ];
 }
 
+const UNWRAPPED_LENGTH_MAX = 16;
+
 /** Renders a table in a scrollable region; undefined if there are no rows. */
 export function renderTable({
   label,
@@ -141,7 +143,8 @@ export function renderTable({
     const cells = row.map((cell, i) => {
       const { content, tone, sortValue } = toTableCell(cell);
       const sort = sortValue === undefined ? '' : escapedHtml` data-sort="${sortValue}"`;
-      const attributes = escapedHtml`class="${styleOf(i)} ${tone}"${sort}`;
+      const isLong = typeof content === 'string' && content.length > UNWRAPPED_LENGTH_MAX;
+      const attributes = escapedHtml`class="${styleOf(i) || (isLong ? 'wraps' : '')} ${tone}"${sort}`;
       return i === 0
         ? escapedHtml`<th scope="row" ${attributes}>${content}</th>`
         : escapedHtml`<td ${attributes}>${content}</td>`;

@@ -14,6 +14,7 @@ import type { OperationRecorder, StartedOperation } from '../../../harness/inter
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { type LoadTiming, type MeasuredInterval, runMeasuredInterval } from './load-timing.ts';
 import { LoadOutcomeRecorder, type LoadResult, OPERATION_TIMEOUT_NS } from './ledger.ts';
+import type { MeasurementListener } from './by-function.ts';
 
 /** Keeps a closed loop from flooding a store that rejects requests. An open loop has its rate. */
 const PAUSE_AFTER_FAIL_NS = 20 * MILLISECOND;
@@ -32,8 +33,7 @@ export interface ClientLoadOptions extends ClientPoolOptions, LoadTiming {
   readonly draw: (request: NextOperationRequest) => Invocation | undefined;
   readonly onError?: ((error: string) => void) | undefined;
   readonly onCompletion?: OperationSource['onCompletion'];
-  /** Called for each operation that ends after the lead-in, with the time that the ledger records. */
-  readonly onMeasured?: (f: string, completion: Completion, ns: number) => void;
+  readonly onMeasured?: MeasurementListener | undefined;
   /** The rate of an open loop (latency counts from the due time); undefined for a closed one. */
   readonly ratePerSecond: number | undefined;
 }
@@ -75,7 +75,12 @@ export async function generateClientLoad(options: ClientLoadOptions): Promise<Lo
         options.onError?.(completion.error);
         ledger.recordError(completion.error, ns);
       }
-      if (options.onMeasured && ledger.hasStarted) options.onMeasured(invocation.f, completion, ns);
+      if (options.onMeasured && ledger.hasStarted)
+        options.onMeasured(
+          invocation.f,
+          completion.type === 'ok' ? undefined : completion.error,
+          ns,
+        );
     },
   });
   // A client exception ends the load immediately and is rethrown below.

@@ -1,8 +1,3 @@
-import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
-import {
-  NEVER_SENT_ERROR_KIND,
-  OperationCounter,
-} from '../../../analysis/statistics/operation-counts.ts';
 import type { Client, Invocation } from '../../../contracts/client.ts';
 import type { NodeId } from '../../../contracts/names.ts';
 import type { ConnectOptions, TargetRequestBuilder } from '../../../contracts/target.ts';
@@ -13,15 +8,26 @@ import { documentedAnomalies } from '../../run/documented-anomalies.ts';
 import { createQuotaGuard } from '../../run/full-store.ts';
 import type { RunConfig } from '../../run/options.ts';
 import type { FullStoreSign, GuardedLoad, QuotaGuard } from '../../run/quota-guard.ts';
-import { type ClientLoadOptions, generateClientLoad } from './client-load.ts';
+import { generateClientLoad } from './client-load.ts';
 import { type CheckedRequest, generateHttpLoad } from './http-load.ts';
-import { type LoadResult, OPERATION_TIMEOUT_NS } from './ledger.ts';
+import type { LoadResult } from './ledger.ts';
 import { type LoadTiming, sleepUnlessAborted } from './load-timing.ts';
-import { type BenchOperation, type KeySpaceSettings, OperationStream } from './operations.ts';
+import {
+  type BenchOperation,
+  type KeySpaceSettings,
+  listMeasuredFunctions,
+  OperationStream,
+} from './operations.ts';
 import { guardSampler } from './quota.ts';
 import { ReadVerifier, type WrongReads } from './read-verifier.ts';
 import { WorkloadLoad } from './workload-load.ts';
-import { YCSB_WORKLOADS, YcsbKeySpace } from './ycsb.ts';
+import { YcsbKeySpace } from './mix.ts';
+import {
+  type LoadResultByFunction,
+  measureByFunction,
+  type MeasurementListener,
+} from './by-function.ts';
+import { findValueBytesMax } from './values.ts';
 
 /** The state that all loads of one worker share. It is plain data, for another process. */
 export interface GeneratorSetup {
@@ -50,13 +56,13 @@ export interface LoadJob {
   readonly ceilingUrl?: string | undefined;
 }
 
-export interface JobResult extends LoadResult {
-  /** Only for a load with several types of operation. */
-  readonly byType?: ReadonlyMap<string, Pick<LoadResult, 'latency' | 'counts'>>;
+export interface JobResult extends LoadResultByFunction {
   readonly wrongReads: WrongReads | undefined;
   /** Present if the load has ended early for this reason. */
   readonly fullStore?: FullStoreSign | undefined;
 }
+
+type ObservedTiming = LoadTiming & { readonly onMeasured: MeasurementListener | undefined };
 
 /** Generates loads, one at a time. */
 export interface LoadWorker {
@@ -108,10 +114,10 @@ export class LoadGenerator implements LoadWorker {
     this.#run = run;
     this.#setup = setup;
     this.#stream = new OperationStream(data, operations, `${run.seed}/worker ${index}`);
-    this.#verifier = new ReadVerifier(data.valueBytes, unwrittenKeys);
+    this.#verifier = new ReadVerifier(data, unwrittenKeys);
     this.#ycsb = new YcsbKeySpace(this.#stream, this.#verifier, setup);
     this.#workloadLoad = new WorkloadLoad(run.workload, run.load, index);
-    this.#guard = createQuotaGuard(run, { ...setup.sharing, valueBytes: data.valueBytes });
+    this.#guard = createQuotaGuard(run, { ...setup.sharing, valueBytes: findValueBytesMax(data) });
   }
 
   async prepare({ operation, nodes }: LoadJob): Promise<void> {
@@ -129,15 +135,23 @@ export class LoadGenerator implements LoadWorker {
     const time = { ...planned, signal: AbortSignal.any(signals) };
     if (job.delayMs > 0) await sleepUnlessAborted(job.delayMs, time.signal);
     const requests = findRequestBuilder(this.#run.target, job);
-    const seen = await (requests === undefined
-      ? this.#runClients(job, time)
-      : this.#runAutocannon(job, time, requests));
+    const { operation } = job;
+    const seen = await measureByFunction(
+      operation.type === 'workload'
+        ? this.#run.workload.functions
+        : listMeasuredFunctions(operation),
+      (onMeasured) =>
+        requests === undefined
+          ? this.#runClients(job, { ...time, onMeasured })
+          : this.#runAutocannon(job, { ...time, onMeasured }, requests),
+      time.timeoutNs,
+    );
     return { ...seen, wrongReads: this.#verifier.takeWrongReads(), fullStore: this.#guard?.sign };
   }
 
   #runAutocannon(
     { operation, nodes, ceilingUrl }: LoadJob,
-    time: LoadTiming,
+    time: ObservedTiming,
     requests: TargetRequestBuilder,
   ): Promise<LoadResult> {
     const isCeiling = ceilingUrl !== undefined;
@@ -152,13 +166,13 @@ export class LoadGenerator implements LoadWorker {
       if (invocation === undefined) return undefined;
       const request = defined(requests.buildRequest(invocation, operation), 'no HTTP request');
       const check = this.#verifier.prepareCheck(invocation, mayBeStale);
-      if (check === undefined) return { request };
+      if (check === undefined) return { request, f: invocation.f };
       const findError = (body: string): string | undefined => {
         const completion = requests.parseResponse(invocation, body, operation);
         if (isCeiling) return undefined;
         return completion.type === 'ok' ? check(completion.value) : completion.error;
       };
-      return { request, findError };
+      return { request, f: invocation.f, findError };
     };
     const urls = nodes.map((node) => ceilingUrl ?? this.#urlOf(node));
     const onError = (body: string): void => guard?.noticeError(body);
@@ -167,9 +181,9 @@ export class LoadGenerator implements LoadWorker {
 
   #runClients(
     { operation, nodes, ratePerSecond }: LoadJob,
-    time: LoadTiming,
-  ): Promise<Omit<JobResult, 'wrongReads'>> {
-    const { target, workload } = this.#run;
+    time: ObservedTiming,
+  ): Promise<LoadResult> {
+    const { target } = this.#run;
     const onError = (error: string): void => this.#guard?.noticeError(error);
     const pool = { clock: systemClock(), nodes, connections: nodes.length };
     const load = { ...time, ...pool, ratePerSecond, onError };
@@ -180,16 +194,16 @@ export class LoadGenerator implements LoadWorker {
     if (operation.type === 'workload') {
       const sampler = this.#workloadLoad.createSampler(nodes.length, this.#stream.random);
       const source = { ...sampler, draw: guard(sampler.draw) };
-      return generateLoadByType(workload.functions, { ...load, ...source, connect: open });
+      return generateClientLoad({ ...load, ...source, connect: open });
     }
     const mayBeStale = mayReadStale(this.#run, operation);
     const connect = (node: NodeId): Client => this.#verifier.wrapClient(open(node), mayBeStale);
-    const mix = YCSB_WORKLOADS.get(operation.name);
+    const { mix } = operation;
     const draw = guard(
       mix === undefined ? this.#stream.createSampler(operation) : this.#ycsb.createSampler(mix),
     );
     if (mix === undefined) return generateClientLoad({ ...load, connect, draw });
-    return generateLoadByType([mix.read, mix.change], {
+    return generateClientLoad({
       ...load,
       connect: (node) => this.#ycsb.wrapClient(connect(node)),
       draw,
@@ -199,35 +213,4 @@ export class LoadGenerator implements LoadWorker {
   #urlOf(node: NodeId): string {
     return defined(this.#setup.urls.get(node), 'a load names an unknown node');
   }
-}
-
-async function generateLoadByType(
-  types: readonly string[],
-  load: ClientLoadOptions,
-): Promise<Omit<JobResult, 'wrongReads'>> {
-  const timeoutNs = load.timeoutNs ?? OPERATION_TIMEOUT_NS;
-  const recorders = new Map(
-    types.map((f) => [
-      f,
-      { latency: new LatencyHistogram(), counter: new OperationCounter(timeoutNs) },
-    ]),
-  );
-  const seen = await generateClientLoad({
-    ...load,
-    onMeasured(f, completion, ns) {
-      const recorder = recorders.get(f);
-      if (completion.type !== 'ok') return recorder?.counter.recordError(completion.error, ns);
-      recorder?.counter.recordSuccess();
-      recorder?.latency.record(ns);
-    },
-  });
-  // An operation that was never sent has no type, so each type gets its share of them.
-  const unsent = seen.counts.errorKinds.find(({ kind }) => kind === NEVER_SENT_ERROR_KIND);
-  const byType = Array.from(recorders, ([f, { latency, counter }]) => {
-    const share = counter.counts().started / (seen.counts.started - (unsent?.count ?? 0));
-    if (unsent !== undefined && share > 0)
-      counter.addErrorKind({ ...unsent, count: Math.ceil(unsent.count * share) });
-    return [f, { latency, counts: counter.counts() }] as const;
-  });
-  return { ...seen, byType: new Map(byType) };
 }

@@ -7,6 +7,7 @@ import { serializeRequest } from '../../../targets/http/connection.ts';
 import { type LoadTiming, runMeasuredInterval } from './load-timing.ts';
 import { type LoadResult, LoadOutcomeRecorder, OPERATION_TIMEOUT_NS } from './ledger.ts';
 import { type LoadResponse, ResponseReader } from './responses.ts';
+import type { MeasurementListener } from './by-function.ts';
 
 /** The members of `lib/httpClient.js` that Gong relies on. `package.json` pins autocannon's version. */
 interface AutocannonInternals extends EventEmitter {
@@ -26,6 +27,8 @@ interface AutocannonInternals extends EventEmitter {
 
 export interface CheckedRequest {
   readonly request: HttpRequest;
+  /** The function, for `onMeasured`. */
+  readonly f?: string;
   /** Returns the error message if the body of a response with status 200 is wrong. */
   readonly findError?: (body: string) => string | undefined;
 }
@@ -38,6 +41,7 @@ export interface HttpLoadOptions extends LoadTiming {
   readonly nextRequest: (connection: number) => CheckedRequest | undefined;
   /** Receives the body of each response with another status than 200. */
   readonly onError?: ((body: string) => void) | undefined;
+  readonly onMeasured?: MeasurementListener | undefined;
 }
 
 const AUTOCANNON_DURATION_MARGIN_S = 24 * 3600;
@@ -67,7 +71,14 @@ function startAutocannon(
   url: string,
   connections: readonly number[],
   ledger: LoadOutcomeRecorder,
-  { nextRequest, onError, leadInMs, measuredMs, timeoutNs = OPERATION_TIMEOUT_NS }: HttpLoadOptions,
+  {
+    nextRequest,
+    onError,
+    onMeasured,
+    leadInMs,
+    measuredMs,
+    timeoutNs = OPERATION_TIMEOUT_NS,
+  }: HttpLoadOptions,
 ): { readonly instance: autocannon.Instance; readonly done: Promise<unknown> } {
   const { host } = new URL(url);
   let opened = 0;
@@ -80,7 +91,13 @@ function startAutocannon(
       connections: connections.length,
       setupClient(client) {
         const connection = connections[opened++] ?? 0;
-        trackClientRequests(client, { host, ledger, onError, next: () => nextRequest(connection) });
+        trackClientRequests(client, {
+          host,
+          ledger,
+          onError,
+          onMeasured,
+          next: () => nextRequest(connection),
+        });
       },
       timeout: timeoutNs / SECOND,
       // Never reached: autocannon ends when all of its clients have stopped.
@@ -93,7 +110,7 @@ function startAutocannon(
   return { instance, done: done.promise };
 }
 
-interface ClientContext extends Pick<HttpLoadOptions, 'onError'> {
+interface ClientContext extends Pick<HttpLoadOptions, 'onError' | 'onMeasured'> {
   readonly host: string;
   readonly ledger: LoadOutcomeRecorder;
   readonly next: () => CheckedRequest | undefined;
@@ -110,7 +127,7 @@ interface ClientContext extends Pick<HttpLoadOptions, 'onError'> {
  */
 function trackClientRequests(
   client: autocannon.Client,
-  { host, ledger, onError, next }: ClientContext,
+  { host, ledger, onError, onMeasured, next }: ClientContext,
 ): void {
   const internals = client as unknown as AutocannonInternals;
   const connect = internals._connect.bind(client);
@@ -122,7 +139,9 @@ function trackClientRequests(
 
   const fail = (message: string): void => {
     if (sent === undefined) return;
-    ledger.recordError(message, (performance.now() - sentMs) * MILLISECOND);
+    const waitedNs = (performance.now() - sentMs) * MILLISECOND;
+    ledger.recordError(message, waitedNs);
+    if (onMeasured && ledger.hasStarted) onMeasured(sent.f ?? '', message, waitedNs);
     sent = undefined;
   };
   const record = (response: LoadResponse | Error): void => {
@@ -134,6 +153,7 @@ function trackClientRequests(
     const error = statusCode === 200 ? sent?.findError?.(body) : `HTTP ${statusCode}`;
     if (error !== undefined) return fail(error);
     ledger.recordSuccess(latencyNs);
+    if (onMeasured && ledger.hasStarted) onMeasured(sent?.f ?? '', undefined, latencyNs);
     sent = undefined;
   };
   internals.parser.execute = (chunk) => {

@@ -1,10 +1,13 @@
 import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 
-export const KEY_DISTRIBUTIONS = ['uniform', 'zipfian'] as const;
+export const KEY_DISTRIBUTIONS = ['uniform', 'zipfian', 'latest', 'hotspot'] as const;
 export type KeyDistribution = (typeof KEY_DISTRIBUTIONS)[number];
 
 /** YCSB's exponent: with 1000 keys, the first key gets one operation in eight. */
 const ZIPFIAN_EXPONENT = 0.99;
+
+/** With `hotspot`, this share of the keys gets this share of the operations. Both are YCSB's defaults. */
+export const HOTSPOT_SHARES = { keys: 0.2, operations: 0.8 } as const;
 
 /** Returns a sampler of key numbers from 0. Zipfian makes the low keys the most frequent. */
 export function createKeySampler(
@@ -12,7 +15,13 @@ export function createKeySampler(
   distribution: KeyDistribution,
 ): (random: SeededRandomGenerator) => number {
   if (distribution === 'zipfian') return (random) => drawZipfian(random, keys);
-  return (random) => random.integer(0, keys - 1);
+  if (distribution === 'latest') return (random) => keys - 1 - drawZipfian(random, keys);
+  const hot = distribution === 'hotspot' ? Math.floor(HOTSPOT_SHARES.keys * keys) : 0;
+  if (hot === 0) return (random) => random.integer(0, keys - 1);
+  return (random) =>
+    random.float() < HOTSPOT_SHARES.operations
+      ? random.integer(0, hot - 1)
+      : random.integer(hot, keys - 1);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { KneeSearch } from './knee.ts';
+import { COMPARED_KNEE_RESOLUTION, KneeSearch } from './knee.ts';
 import { makeMeasurement, makeCountsWithErrors } from './testing/figures.ts';
 
 const BOUND = { text: 'p99 < 20ms', quantile: 'p99', limitNs: 20e6, maxErrorRate: 0 } as const;
@@ -59,3 +59,20 @@ test('a latency bound may allow a nonzero error rate', () => {
   );
   expect(knee.result).toMatchObject({ keptPerSecond: 100, brokenBy: [] });
 });
+
+test.for([7, 42, 99, 777, 23_456])(
+  'a thorough search finds %i/s within its resolution, despite one pause',
+  (capacity) => {
+    const knee = new KneeSearch({ ...BOUND, isThorough: true }, 100);
+    let pauses = 1;
+    for (let rate = knee.nextRate; rate !== undefined; rate = knee.nextRate) {
+      const latencyNs = rate > capacity || pauses-- > 0 ? 30e6 : 1e6;
+      knee.recordMeasurement(
+        makeMeasurement({ askedPerSecond: rate, perSecond: Math.min(rate, capacity) }, latencyNs),
+      );
+    }
+    const found = Number(knee.result.keptPerSecond);
+    expect(found).toBeLessThanOrEqual(capacity);
+    expect(found * (1 + COMPARED_KNEE_RESOLUTION)).toBeGreaterThan(capacity);
+  },
+);

@@ -17,10 +17,21 @@ export interface LatencyBound {
   readonly limitNs: number;
   /** The highest error rate that still satisfies the bound, from 0 to 1. */
   readonly maxErrorRate: number;
+  /**
+   * Set by comparisons, which need a rate from every run. The search then has the resolution
+   * `COMPARED_KNEE_RESOLUTION`, also descends from its first rate, and confirms a narrow miss.
+   */
+  readonly isThorough?: boolean | undefined;
 }
 
 /** The number of bisections between the last good and first bad rate, which leave a 9% gap. */
 const BISECTION_STEP_COUNT = 3;
+/** A thorough search ends when the lowest bad rate is at most this much above the highest good one. */
+export const COMPARED_KNEE_RESOLUTION = 0.03;
+/** A thorough search descends no further, because a measurement would have too few operations. */
+const REQUEST_RATE_MIN = 5;
+/** A store that completes less than this share of the rate is overloaded beyond doubt. */
+const OVERLOAD_SHARE = 0.8;
 /** An upper limit for the search, above what Gong's clients can generate. */
 const REQUEST_RATE_MAX = 1_000_000;
 
@@ -31,6 +42,7 @@ export class KneeSearch {
   #lowestBadRate: number | undefined;
   #brokenBy: readonly OverloadReason[] = [];
   #halvings = 0;
+  #repeatedRate: number | undefined;
   #next: number;
 
   constructor(bound: LatencyBound, firstPerSecond: number) {
@@ -40,15 +52,25 @@ export class KneeSearch {
 
   /** The next rate to measure; undefined once the search has ended. */
   get nextRate(): number | undefined {
-    const isOver = this.#halvings > BISECTION_STEP_COUNT || this.#next > REQUEST_RATE_MAX;
-    return isOver || (this.#lowestBadRate !== undefined && this.#highestGoodRate === undefined)
-      ? undefined
-      : this.#next;
+    const [good, bad, next] = [this.#highestGoodRate, this.#lowestBadRate, this.#next];
+    if (bad === undefined) return next > REQUEST_RATE_MAX ? undefined : next;
+    if (this.#bound.isThorough !== true)
+      return good === undefined || this.#halvings > BISECTION_STEP_COUNT ? undefined : next;
+    const isOver =
+      good === undefined ? next < REQUEST_RATE_MIN : bad / good <= 1 + COMPARED_KNEE_RESOLUTION;
+    return isOver ? undefined : next;
   }
 
   /** Records the measurement at the rate `nextRate`. */
   recordMeasurement(figures: LoadMeasurement): void {
     const reasons = findOverloadReasons(this.#bound, figures);
+    const { isThorough = false } = this.#bound;
+    const isNarrowMiss = reasons.length > 0 && figures.perSecond >= OVERLOAD_SHARE * this.#next;
+    // One pause of the machine would otherwise end the search far below the knee.
+    if (isThorough && isNarrowMiss && this.#repeatedRate !== this.#next) {
+      this.#repeatedRate = this.#next;
+      return;
+    }
     if (reasons.length === 0) this.#highestGoodRate = this.#next;
     else {
       this.#lowestBadRate = this.#next;
@@ -60,7 +82,9 @@ export class KneeSearch {
     }
     this.#halvings += 1;
     // The geometric mean bisects the ratio between the rates.
-    this.#next = Math.round(Math.sqrt((this.#highestGoodRate ?? 0) * this.#lowestBadRate));
+    const [good, bad] = [this.#highestGoodRate, this.#lowestBadRate];
+    const next = good === undefined ? bad / 2 : Math.sqrt(good * bad);
+    this.#next = isThorough && next < 100 ? Number(next.toPrecision(3)) : Math.round(next);
   }
 
   get result(): Omit<ThroughputKnee, 'operation' | 'connections'> {

@@ -29,7 +29,7 @@ const RECIPE = {
 
 /** Starts workers for a mock of the reference node, which logs the keys and loses every tenth value. */
 async function start(count: number) {
-  const values = new ValueGenerator(DATA.valueBytes, 'mock');
+  const values = new ValueGenerator({ valueBytes: DATA.valueBytes }, 'mock');
   const keys: string[] = [];
   let onRequest = (): void => {};
   const server = http.createServer(({ url = '' }, response) => {

@@ -104,8 +104,6 @@ export async function measureCombination(
     series,
     ...(byType && {
       latencyByType: Object.fromEntries(usedTypes.map(([f, one]) => [f, one.latency.summary()])),
-    }),
-    ...(operation.type === 'workload' && {
       functions: Object.fromEntries(
         types.map(([f, one]) => [f, { ...one.counts, histogram: one.latency.encode() }]),
       ),

@@ -36,7 +36,7 @@ test.for([1, 9, 10, 100, 200_000])('values of %i bytes have that size', (valueBy
   const writes = [...stream.initialWrites()];
   expect(new Set(writes.map(({ key }) => key)).size).toBe(DATA.keys);
   for (const { key = '', value: written } of writes) {
-    for (const value of [written, ...deriveValuePair(key, valueBytes)]) {
+    for (const value of [written, ...deriveValuePair(key, { valueBytes })]) {
       expect(value).toHaveLength(valueBytes);
       expect(isValueOfKey(value, key, valueBytes)).toBe(true);
       expect(isValueOfKey(value, `${key}0`, valueBytes)).toBe(valueBytes < 10);

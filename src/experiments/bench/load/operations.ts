@@ -1,10 +1,28 @@
 import type { Invocation } from '../../../contracts/client.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
 import { type KeyDistribution, createKeySampler, hashKeyNumber } from './keys.ts';
-import { deriveValuePair, ValueGenerator } from './values.ts';
+import { deriveValuePair, type IntegerRange, ValueGenerator, type ValueSizes } from './values.ts';
 
 /** Increases with every change of the keys or values that makes earlier results incomparable. */
 export const LOAD_VERSION = 2;
+
+/** `write` is another name for `update`. */
+export const MIX_FUNCTIONS = [
+  'read',
+  'update',
+  'write',
+  'insert',
+  'scan',
+  'read-modify-write',
+] as const;
+export type MixFunction = (typeof MIX_FUNCTIONS)[number];
+
+export interface OperationMix {
+  /** The shares are positive, and add up to 1. */
+  readonly shares: Readonly<Partial<Record<MixFunction, number>>>;
+  /** Whether reads prefer the newest keys, whatever the distribution is. */
+  readonly readsLatest?: true;
+}
 
 export interface BenchOperation {
   /** The name on the command line and in tables, such as `read:stale`. */
@@ -15,12 +33,21 @@ export interface BenchOperation {
   readonly readMode: string;
   /** A fraction from 0 to 1. */
   readonly readShare: number;
+  /** Present for the type `ycsb`, which is any mix of YCSB's functions. */
+  readonly mix?: OperationMix | undefined;
 }
 
-export interface KeySpaceSettings {
+export interface KeySpaceSettings extends ValueSizes {
   readonly keys: number;
   readonly distribution: KeyDistribution;
-  readonly valueBytes: number;
+  /** Only a YCSB file sets these two. */
+  readonly scanLengths?: IntegerRange;
+  readonly insertOrder?: 'ordered';
+}
+
+/** Returns the functions of an operation that have figures of their own. */
+export function listMeasuredFunctions({ type, mix }: BenchOperation): readonly string[] {
+  return type === 'mixed' ? ['read', 'write'] : Object.keys(mix?.shares ?? {});
 }
 
 export const KEY_COUNT_MAX = 10_000_000;
@@ -41,15 +68,19 @@ export class OperationStream {
   readonly values: ValueGenerator;
   readonly #types: ReadonlySet<BenchOperation['type']>;
   readonly #hasHashedKeys: boolean;
+  readonly #hasReads: boolean;
 
   /** @param operations - all operations of the benchmark, which share the keys */
   constructor(data: KeySpaceSettings, operations: readonly BenchOperation[], seed: string) {
     this.data = data;
     this.random = makeRandom(seed);
-    this.values = new ValueGenerator(data.valueBytes, seed);
+    this.values = new ValueGenerator(data, seed);
     this.#types = new Set(operations.map(({ type }) => type));
     // YCSB inserts its records in hashed order.
-    this.#hasHashedKeys = this.#types.has('ycsb');
+    this.#hasHashedKeys = this.#types.has('ycsb') && data.insertOrder !== 'ordered';
+    this.#hasReads = operations.some(
+      (one) => one.type === 'read' || listMeasuredFunctions(one).some((f) => f.startsWith('read')),
+    );
   }
 
   /** The prefix separates these keys from those of the canary clients. */
@@ -64,7 +95,7 @@ export class OperationStream {
       if (type === 'cas') {
         const key = casKeyName(drawKey(random));
         // The key holds one of the two values, so half of the operations apply in any order.
-        return { f: 'cas', key, value: random.shuffle(deriveValuePair(key, data.valueBytes)) };
+        return { f: 'cas', key, value: random.shuffle(deriveValuePair(key, data)) };
       }
       const key = this.keyName(drawKey(random));
       if (type === 'txn') {
@@ -87,14 +118,14 @@ export class OperationStream {
 
   /** Writes each key once, so that every read finds a value. */
   *initialWrites(): Generator<Invocation, void> {
-    const { keys, valueBytes } = this.data;
+    const { keys } = this.data;
     for (let i = 0; i < (this.#hasRecords() ? keys : 0); i++) {
       const key = this.keyName(i);
       yield { f: 'write', key, value: this.values.nextValue(key) };
     }
     for (let i = 0; i < (this.#types.has('cas') ? keys : 0); i++) {
       const key = casKeyName(i);
-      yield { f: 'write', key, value: deriveValuePair(key, valueBytes)[0] };
+      yield { f: 'write', key, value: deriveValuePair(key, this.data)[0] };
     }
   }
 
@@ -103,9 +134,8 @@ export class OperationStream {
     const { keys } = this.data;
     const count = Math.min(countMax, keys);
     const numbers = Array.from({ length: count }, (_, i) => Math.floor((i * keys) / count));
-    const isRead = !this.#types.isDisjointFrom(new Set(['read', 'mixed', 'ycsb']));
     return [
-      ...(this.#types.has('write') && !isRead ? numbers.map((key) => this.keyName(key)) : []),
+      ...(this.#hasRecords() && !this.#hasReads ? numbers.map((key) => this.keyName(key)) : []),
       ...(this.#types.has('cas') ? numbers.map(casKeyName) : []),
     ];
   }

@@ -2,6 +2,7 @@ import type { Invocation } from '../../../contracts/client.ts';
 import { admitOperation } from '../../run/full-store.ts';
 import type { QuotaGuard } from '../../run/quota-guard.ts';
 import type { BenchOperation, KeySpaceSettings } from './operations.ts';
+import { findValueBytes, findValueBytesMax } from './values.ts';
 
 /**
  * Makes a sampler return undefined once the guard has stopped the load. Without a guard, the
@@ -11,17 +12,20 @@ export function guardSampler<Request>(
   draw: (request: Request) => Invocation,
   guard: QuotaGuard | undefined,
   { type }: BenchOperation,
-  { valueBytes }: KeySpaceSettings,
+  data: KeySpaceSettings,
 ): (request: Request) => Invocation | undefined {
   if (guard === undefined) return draw;
   const admit =
     type === 'workload'
       ? (invocation: Invocation) => admitOperation(guard, invocation)
       : // The load phase has written all keys but those of inserts and transactions.
-        ({ f }: Invocation) =>
+        ({ f, key = '' }: Invocation) =>
           f === 'read' ||
           f === 'scan' ||
-          guard.admitWrite(valueBytes, f === 'insert' || f === 'txn');
+          guard.admitWrite(
+            f === 'txn' ? findValueBytesMax(data) : findValueBytes(key, data),
+            f === 'insert' || f === 'txn',
+          );
   return (request) => {
     const invocation = draw(request);
     return admit(invocation) ? invocation : undefined;

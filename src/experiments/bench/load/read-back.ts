@@ -29,7 +29,7 @@ export async function readBackKeys(
   const keys = stream.sampleUnreadKeys(READ_BACK_KEYS_MAX);
   if (writer === undefined || keys.length === 0 || !store.target.functions.includes('read'))
     return {};
-  const verifier = new ReadVerifier(stream.data.valueBytes, unwrittenKeys);
+  const verifier = new ReadVerifier(stream.data, unwrittenKeys);
   const reads = keys.map((key): Invocation => ({ f: 'read', key, value: null }));
   const decided = new AbortController();
   let wrongReads: WrongReads | undefined;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ReadVerifier } from './read-verifier.ts';
 import { ValueGenerator } from './values.ts';
 
-const values = new ValueGenerator(20, '1');
+const values = new ValueGenerator({ valueBytes: 20 }, '1');
 const READ = { f: 'read', key: 'a', value: null };
 
 test.for([
@@ -12,7 +12,7 @@ test.for([
   ['a number', 7, true, true],
   ['no value', null, true, false],
 ] as const)('a read of %s', ([, value, isWrong, isWrongIfStale]) => {
-  const verifier = new ReadVerifier(20, []);
+  const verifier = new ReadVerifier({ valueBytes: 20 }, []);
   const errors = [false, true].map((mayBeStale) =>
     verifier.prepareCheck(READ, mayBeStale)?.(value),
   );
@@ -22,7 +22,7 @@ test.for([
 });
 
 test('a key must have a value only if a write was acknowledged before the read began', () => {
-  const verifier = new ReadVerifier(20, ['a']);
+  const verifier = new ReadVerifier({ valueBytes: 20 }, ['a']);
   const write = verifier.prepareCheck({ ...READ, f: 'write' }, false);
   const concurrent = verifier.prepareCheck(READ, false);
   write?.(null);
@@ -31,12 +31,12 @@ test('a key must have a value only if a write was acknowledged before the read b
 });
 
 test('very short values are checked only for presence', () => {
-  const check = new ReadVerifier(9, []).prepareCheck(READ, false);
+  const check = new ReadVerifier({ valueBytes: 9 }, []).prepareCheck(READ, false);
   expect([check?.(7), check?.(null)]).toEqual([undefined, expect.stringMatching(/no value/)]);
 });
 
 test('a transaction must find a value once an earlier transaction has written the key', () => {
-  const verifier = new ReadVerifier(20, []);
+  const verifier = new ReadVerifier({ valueBytes: 20 }, []);
   const steps = [
     ['r', 'a', null],
     ['w', 'a', 'x'],

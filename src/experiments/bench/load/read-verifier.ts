@@ -1,6 +1,6 @@
 import type { Json } from '../../../../checker/index.ts';
 import type { Client, Invocation } from '../../../contracts/client.ts';
-import { isValueOfKey } from './values.ts';
+import { findValueBytes, isValueOfKey, type ValueSizes } from './values.ts';
 
 const FOREIGN_VALUE_ERROR = 'a read returned a value that was never written to its key';
 const MISSING_VALUE_ERROR = 'a read found no value after an acknowledged write';
@@ -26,15 +26,15 @@ const COMMITTED_KEYS_MAX = 100_000;
 
 /** Checks the measured reads in constant time. It does not detect an old value of the right key. */
 export class ReadVerifier {
-  readonly #valueBytes: number;
+  readonly #sizes: ValueSizes;
   /** The keys whose first write was not acknowledged. A read of any other key must find a value. */
   readonly #unwritten: Set<string>;
   /** The first keys that transactions have written. The load phase does not write these. */
   readonly #committed = new Set<string>();
   #wrongReads: WrongReads | undefined;
 
-  constructor(valueBytes: number, unwritten: Iterable<string>) {
-    this.#valueBytes = valueBytes;
+  constructor(sizes: ValueSizes, unwritten: Iterable<string>) {
+    this.#sizes = sizes;
     this.#unwritten = new Set(unwritten);
   }
 
@@ -89,19 +89,20 @@ export class ReadVerifier {
   }
 
   #checkValue(key: string, value: Json, mustExist: boolean): string | undefined {
-    if (value === null ? !mustExist : isValueOfKey(value, key, this.#valueBytes)) return undefined;
-    const example = `the key ending in ${key} had ${this.#describeValue(value)}`;
+    const bytes = findValueBytes(key, this.#sizes);
+    if (value === null ? !mustExist : isValueOfKey(value, key, bytes)) return undefined;
+    const example = `the key ending in ${key} had ${this.#describeValue(value, bytes)}`;
     this.#wrongReads = sumWrongReads([this.#wrongReads, { count: 1, example }]);
     return value === null ? MISSING_VALUE_ERROR : FOREIGN_VALUE_ERROR;
   }
 
-  #describeValue(value: Json): string {
+  #describeValue(value: Json, bytes: number): string {
     if (value === null) return 'no value';
     if (typeof value !== 'string')
       return `a value that is no string: ${JSON.stringify(value).slice(0, EXAMPLE_VALUE_LENGTH_MAX)}`;
-    return value.length === this.#valueBytes
+    return value.length === bytes
       ? 'an altered value, or that of another key'
-      : `${value.length} characters instead of ${this.#valueBytes}`;
+      : `${value.length} characters instead of ${bytes}`;
   }
 }
 

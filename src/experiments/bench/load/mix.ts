@@ -1,31 +1,22 @@
 import type { Client, Completion, Invocation } from '../../../contracts/client.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
-import { drawScrambledZipfian, drawZipfian } from './keys.ts';
-import type { OperationStream } from './operations.ts';
+import { createKeySampler, drawScrambledZipfian, drawZipfian } from './keys.ts';
+import type { OperationMix, OperationStream } from './operations.ts';
 import type { ReadVerifier } from './read-verifier.ts';
 
-export interface YcsbWorkload {
-  readonly read: 'read' | 'scan';
-  /** The share of the operations that only read, from 0 to 1. */
-  readonly readShare: number;
-  readonly change: 'update' | 'insert' | 'read-modify-write';
-  /** Whether reads prefer the newest keys, whatever the distribution is. */
-  readonly readsLatest?: true;
-}
-
 /** @see Cooper et al. 2010, Benchmarking cloud serving systems with YCSB */
-export const YCSB_WORKLOADS: ReadonlyMap<string, YcsbWorkload> = new Map<string, YcsbWorkload>([
-  ['ycsb-a', { read: 'read', readShare: 0.5, change: 'update' }],
-  ['ycsb-b', { read: 'read', readShare: 0.95, change: 'update' }],
-  ['ycsb-c', { read: 'read', readShare: 1, change: 'update' }],
-  ['ycsb-d', { read: 'read', readShare: 0.95, change: 'insert', readsLatest: true }],
-  ['ycsb-e', { read: 'scan', readShare: 0.95, change: 'insert' }],
-  ['ycsb-f', { read: 'read', readShare: 0.5, change: 'read-modify-write' }],
+export const YCSB_WORKLOADS: ReadonlyMap<string, OperationMix> = new Map<string, OperationMix>([
+  ['ycsb-a', { shares: { read: 0.5, update: 0.5 } }],
+  ['ycsb-b', { shares: { read: 0.95, update: 0.05 } }],
+  ['ycsb-c', { shares: { read: 1 } }],
+  ['ycsb-d', { shares: { read: 0.95, insert: 0.05 }, readsLatest: true }],
+  ['ycsb-e', { shares: { scan: 0.95, insert: 0.05 } }],
+  ['ycsb-f', { shares: { read: 0.5, 'read-modify-write': 0.5 } }],
 ]);
 
-const SCAN_LENGTH_MAX = 100;
+const DEFAULT_SCAN_LENGTHS = [1, 100] as const;
 
-/** The operations of the YCSB workloads. All measurements of a worker share the inserted keys. */
+/** Draws the operations of mixes as YCSB does. All measurements of a worker share the inserted keys. */
 export class YcsbKeySpace {
   readonly #stream: OperationStream;
   readonly #verifier: ReadVerifier;
@@ -47,23 +38,25 @@ export class YcsbKeySpace {
   }
 
   /** Returns invocations that only a client of `wrapClient` can perform. */
-  createSampler({ read, readShare, change, readsLatest }: YcsbWorkload): () => Invocation {
+  createSampler({ shares, readsLatest }: OperationMix): () => Invocation {
     const { data, random, values } = this.#stream;
+    const { keys, distribution, scanLengths = DEFAULT_SCAN_LENGTHS } = data;
+    const drawKey = createKeySampler(keys, distribution);
     const drawPosition = (): number => {
-      if (readsLatest === true) {
+      if (readsLatest === true || distribution === 'latest') {
         const [stored = this.#allocated] = this.#inserting.values();
         return stored - 1 - drawZipfian(random, stored);
       }
-      const isUniform = data.distribution === 'uniform';
-      return isUniform ? random.integer(0, data.keys - 1) : drawScrambledZipfian(random, data.keys);
+      return distribution === 'zipfian' ? drawScrambledZipfian(random, keys) : drawKey(random);
     };
+    const [functions, weights] = [Object.keys(shares), Object.values(shares)];
     return () => {
-      if (random.float() >= readShare) {
-        const key = change === 'insert' ? this.#allocateKey() : this.#keyAt(drawPosition());
-        return { f: change, key, value: values.nextValue(key) };
-      }
-      const value = read === 'scan' ? random.integer(1, SCAN_LENGTH_MAX) : null;
-      return { f: read, key: this.#keyAt(drawPosition()), value };
+      let left = random.float();
+      // After a rounding error, the index is -1, which selects the last function.
+      const f = functions.at(weights.findIndex((share) => (left -= share) < 0)) ?? 'read';
+      const length = f === 'scan' ? random.integer(scanLengths[0], scanLengths[1]) : null;
+      const key = f === 'insert' ? this.#allocateKey() : this.#keyAt(drawPosition());
+      return { f, key, value: f === 'read' || f === 'scan' ? length : values.nextValue(key) };
     };
   }
 

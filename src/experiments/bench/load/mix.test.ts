@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Client, Invocation } from '../../../contracts/client.ts';
 import { OperationStream } from './operations.ts';
 import { ReadVerifier } from './read-verifier.ts';
-import { YCSB_WORKLOADS, YcsbKeySpace } from './ycsb.ts';
+import { YCSB_WORKLOADS, YcsbKeySpace } from './mix.ts';
 
 const DATA = { keys: 1000, distribution: 'zipfian', valueBytes: 8 } as const;
 const OPERATIONS = 4000;
@@ -11,7 +11,10 @@ const workloadOf = (name: string) => defined(YCSB_WORKLOADS.get(name), name);
 const numberOf = ({ key = '' }: Invocation): number => Number(key.slice('bench-'.length));
 
 /** Without a YCSB operation in its stream, the key names are not hashed. */
-function createSpace(worker = { index: 0, count: 1 }, verifier = new ReadVerifier(8, [])) {
+function createSpace(
+  worker = { index: 0, count: 1 },
+  verifier = new ReadVerifier({ valueBytes: 8 }, []),
+) {
   return new YcsbKeySpace(new OperationStream(DATA, [], '1'), verifier, worker);
 }
 
@@ -114,7 +117,7 @@ test('two workers insert different keys', async () => {
 });
 
 test('a key whose insert has failed need not have a value', async () => {
-  const verifier = new ReadVerifier(8, []);
+  const verifier = new ReadVerifier({ valueBytes: 8 }, []);
   const client = createSpace(undefined, verifier).wrapClient({
     invoke: async () => ({ type: 'info', error: 'timeout' }),
     [Symbol.asyncDispose]: async () => {},

@@ -1,0 +1,125 @@
+import { execFile } from 'node:child_process';
+import { chmod, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { promisify } from 'node:util';
+import type { ComparisonDocument } from '../../../experiments/compare/document.ts';
+import { defined } from '../../../lib/assert.ts';
+import { TARGETS } from '../../../targets/index.ts';
+import { requireProgram } from '../../../targets/install/find.ts';
+import { createTempDirectory } from '../../acceptance/gong.ts';
+import { must, type Scenario, type ScenarioContext } from '../../acceptance/scenario.ts';
+import { createJsonCaller } from '../../acceptance/tuning.ts';
+import { DevCluster } from '../../nodes.ts';
+import { median } from '../checker/measure.ts';
+
+const PEER_PAIRS = 3;
+const LOAD = '--operations write --keys 1000000 --value-size 100B --connections 16';
+
+interface Tuning {
+  readonly name: 'postgres' | 'redis';
+  readonly common: Readonly<Record<string, string>>;
+  readonly setting: string;
+  readonly values: readonly [string, string];
+  readonly peer: string;
+  /** Loads a data set of the same size with the peer, and returns its writes per second. */
+  readonly measure: (
+    runPeer: (args: string) => Promise<string>,
+    directory: string,
+  ) => Promise<number>;
+}
+
+async function compareWithPeer({ id, log }: ScenarioContext, tuning: Tuning): Promise<void> {
+  const { name, common, setting, values, peer } = tuning;
+  await using directory = await createTempDirectory();
+  await chmod(directory.path, 0o755);
+  const pairs = [...Object.entries(common), ...values.map((value) => [setting, value])];
+  const line = `compare --target ${name} --nodes 1 ${LOAD} ${pairs.map((pair) => `--set ${pair.join('=')}`).join(' ')} --max-time 6m`;
+  const { sentence, decision, primary } = await createJsonCaller(
+    id,
+    directory.path,
+  )<ComparisonDocument>(line);
+  log([line, sentence, ...decision].join('\n'));
+  const { file, env } = requireProgram(name);
+  const measurePeer = async (value: string, pair: number): Promise<number> => {
+    const target = defined(TARGETS.get(name), 'there is no such target')();
+    await using server = await DevCluster.start({
+      target: { ...target, launch: (request) => defined(target.launch?.(request), 'no launch') },
+      directory: path.join(directory.path, `${value}-${pair}`),
+      count: 1,
+      settings: { ...common, [setting]: value },
+    });
+    const address = ['-h', '127.0.0.1', '-p', new URL(await server.leaderUrl()).port];
+    const options = { cwd: directory.path, env: { ...process.env, ...env } };
+    const runPeer = async (args: string): Promise<string> =>
+      (
+        await promisify(execFile)(
+          path.join(path.dirname(file), peer),
+          [...address, ...args.split(' ')],
+          options,
+        )
+      ).stdout;
+    return await tuning.measure(runPeer, directory.path);
+  };
+  const ratios: number[] = [];
+  for (let pair = 0; pair < PEER_PAIRS; pair++) {
+    const base = await measurePeer(values[0], pair);
+    ratios.push((await measurePeer(values[1], pair)) / base);
+  }
+  log(
+    `Gong ${primary.ratio?.toFixed(2)}; ${peer} ${median(ratios).toFixed(2)}, the median of ${ratios.map((one) => one.toFixed(2)).join(', ')}`,
+  );
+  must(
+    median(ratios) > 0 && primary.answer === (median(ratios) > 1 ? 'better' : 'worse'),
+    'the directions differ',
+  );
+}
+
+export const tuningPostgres: Scenario = {
+  name: 'tuning-postgres',
+  promise:
+    'on a million rows, gong compare finds the effect of shared_buffers with the direction that pgbench finds',
+  needs: ['postgres'],
+  run: (context) =>
+    compareWithPeer(context, {
+      name: 'postgres',
+      common: {
+        'postgres.isolation': 'read-committed',
+        'postgres.server.synchronous_commit': 'off',
+      },
+      setting: 'postgres.server.shared_buffers',
+      values: ['1MB', '512MB'],
+      peer: 'pgbench',
+      async measure(runPeer, directory) {
+        const script =
+          '\\set aid random(1, 1000000)\nUPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = :aid;\n';
+        await writeFile(path.join(directory, 'write.sql'), script);
+        await runPeer('-U gong -i -q -s 10 postgres');
+        return Number(
+          /^tps = ([\d.]+)/m.exec(
+            await runPeer('-U gong -n -c 16 -T 6 -f write.sql postgres'),
+          )?.[1],
+        );
+      },
+    }),
+};
+
+export const tuningRedis: Scenario = {
+  name: 'tuning-redis',
+  promise:
+    'on a million keys, gong compare finds the effect of appendfsync with the direction that redis-benchmark finds',
+  needs: ['redis'],
+  run: (context) =>
+    compareWithPeer(context, {
+      name: 'redis',
+      common: {},
+      setting: 'redis.server.appendfsync',
+      values: ['always', 'everysec'],
+      peer: 'redis-benchmark',
+      async measure(runPeer) {
+        const load = '-t set -r 1000000 -d 100 -c 16 --csv';
+        // Three million random writes create 95 % of the keys.
+        await runPeer(`${load} -n 3000000 -P 500`);
+        return Number(/^"SET","([\d.]+)"/m.exec(await runPeer(`${load} -n 100000`))?.[1]);
+      },
+    }),
+};

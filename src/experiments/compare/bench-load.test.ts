@@ -1,0 +1,70 @@
+import { expect, test, vi } from 'vitest';
+import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
+import { splitArgs } from '../../lib/text.ts';
+import { describeDecision, listDetailLines } from './result.ts';
+import { sampleComparison } from './testing/sample-comparison.ts';
+
+vi.setConfig({ testTimeout: 120_000 });
+
+const plan = (command: string, flags: string) =>
+  runWithCapturedOutput(
+    splitArgs(`${command} --set raft.fsync=always --set raft.fsync=never --dry-run ${flags}`),
+  );
+
+test.for([
+  ['', 0, /no loaded data; 8 active keys/],
+  ['--keys 5000 --value-size 1KiB', 0, /5000 keys, uniform; values of 1 KiB/],
+  ['--connections 4', 0, /sequential, because two data sets/],
+  ["--knee 'p99 < 9ms'", 0, /highest rate with p99 < 9ms/],
+  ["--metric 'visibility(p99)'", 0, /sequential/],
+  ["--metric 'staleness(p99)' --workload counter", 64, /GONG-E344/],
+  ['--keys 9 --metric knee', 64, /GONG-E344/],
+  ['--keys 9 --nemesis kill', 64, /GONG-E983.*no faults/s],
+  ['--keys 9 --concurrency 3', 64, /use --connections/],
+  ['--keys 9 --simultaneous', 64, /GONG-E353/],
+  ['--connections 1,2', 64, /GONG-E984/],
+  ['--operations read,write', 64, /GONG-E984/],
+] as const)('a comparison and a sweep with %j exit with %i', async ([flags, exit, text]) => {
+  for (const command of ['compare', 'sweep'])
+    expect(await plan(command, flags)).toMatchObject({ exit, stderr: expect.stringMatching(text) });
+});
+
+test('sweeps with different data sets have different directories', async () => {
+  const pathOf = async (flags: string) =>
+    /results.sweep.\w+/.exec((await plan('sweep', flags)).stderr)?.[0];
+  expect(await pathOf('--keys 8')).not.toBe(await pathOf('--keys 9'));
+});
+
+test('the decision names the better variant, even the first, with its gain and its price', () => {
+  const result = sampleComparison({
+    times: 2,
+    pairs: 9,
+    change: ({ values, variant }) => ({ values: { ...values, cpu: variant === 0 ? 3e6 : 2e6 } }),
+  });
+  expect(describeDecision(result).join()).toMatch(
+    /^Best: old, with median latency 50 % lower .* than with new. Price: cluster CPU time per operation 50 % higher/,
+  );
+  expect(describeDecision(sampleComparison({ times: 0.5, pairs: 9, kept: false }))).toEqual([]);
+});
+
+test('"no difference" states its limit, unless the runs had a data set', () => {
+  const setup = { load: '', data: '', isolation: '', hasDataSet: true };
+  expect(describeDecision(sampleComparison({ times: 1, pairs: 9 })).join()).toContain(
+    'amount of data',
+  );
+  expect(
+    describeDecision(sampleComparison({ times: 1, pairs: 9, change: () => ({ setup }) })),
+  ).toEqual([]);
+});
+
+test('a warning needs a drift in most runs of a variant', () => {
+  const drift = { of: 'throughput', ratio: 0.7 } as const;
+  const result = sampleComparison({
+    times: 1,
+    pairs: 4,
+    change: ({ pair, variant }) => (pair <= 2 + variant ? { drift } : {}),
+  });
+  expect(listDetailLines(result).filter((line) => line.includes('drift'))).toEqual([
+    expect.stringMatching(/3 of 4 runs of new.*fell by 30 %/),
+  ]);
+});

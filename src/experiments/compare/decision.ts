@@ -1,0 +1,42 @@
+import { type Change, describeChange } from './answer.ts';
+
+/** A smaller worsening is named as a price only if it is significant. */
+const SUSPECTED_PRICE_MIN = 0.1;
+
+/**
+ * Returns `throughput 40 % higher (35 to 45 %) than with B. Price: …`.
+ *
+ * @param changes - those of the best variant against its rival; the first one decides
+ */
+export function describeGainAndPrice(rival: string, [gain, ...others]: readonly Change[]): string {
+  if (gain === undefined) return '';
+  const prices = others.flatMap((one) => {
+    const {
+      ratio,
+      low,
+      high,
+      isLowerBetter,
+      estimates: [base, other],
+    } = one;
+    const sign = isLowerBetter ? 1 : -1;
+    const isSignificant = sign * (((isLowerBetter ? low : high) ?? 1) - 1) > 0;
+    const isSuspected = sign * ((ratio ?? 1) - 1) > SUSPECTED_PRICE_MIN;
+    if (sign * ((other ?? 0) - (base ?? 0)) <= 0 || !(isSignificant || isSuspected)) return [];
+    if (isSignificant) return `${one.title} ${describeChange(one)}`;
+    return `${one.title} ${describeChange({ ...one, low: null }, '')} (not significant)`;
+  });
+  const price = prices.join(', ') || 'none found in the other metrics';
+  return `${gain.title} ${describeChange(gain)} than with ${rival}. Price: ${price}.`;
+}
+
+/** Exchanges the two variants. */
+export function invertChange(change: Change): Change {
+  const { ratio, low, high, estimates } = change;
+  return {
+    ...change,
+    ratio: ratio && 1 / ratio,
+    low: high && 1 / high,
+    high: low && 1 / low,
+    estimates: estimates.toReversed(),
+  };
+}

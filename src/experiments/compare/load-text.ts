@@ -1,0 +1,112 @@
+/** States the load, the data set and the isolation level of compared runs. */
+import { median } from '../../analysis/statistics/center.ts';
+import { describeDrift } from '../../analysis/statistics/drift.ts';
+import { formatDuration, parseDuration } from '../../lib/duration.ts';
+import { plural } from '../../lib/text.ts';
+import type { Manifest } from '../../results/manifest.ts';
+import { type DataSet, describeDataSet } from '../bench/data-set.ts';
+import {
+  hasMetricValues,
+  type MeasuredRun,
+  type RunLoad,
+  runsOfVariant,
+} from './comparison-report.ts';
+
+export type RecordedLoad = Pick<
+  Manifest,
+  'workload' | 'nodes' | 'config' | 'plan' | 'isolation' | 'clientIsolation'
+>;
+
+export function describeRunLoad(run: RecordedLoad): RunLoad {
+  const { config, nodes, plan } = run;
+  const read = (name: string): string =>
+    [config[name]]
+      .flat()
+      .filter((one) => typeof one === 'string' || typeof one === 'number')
+      .join(', ');
+  const isBench = read('operations') !== '';
+  const hasDataSet = isBench && read('workloadFile') === '';
+  const isolation = run.clientIsolation ?? run.isolation;
+  const active: unknown = Reflect.get(Object(config['workload']), 'keys');
+  const parts = [
+    isBench ? read('workloadFile') || read('operations') : run.workload,
+    read('knee') === '' ? read('rate') || 'closed loop' : `highest rate with ${read('knee')}`,
+    isBench ? `connections ${read('connections')}` : plural(Number(read('concurrency')), 'client'),
+    `${formatDuration(parseDuration(read('duration')) ?? 0)} each`,
+    plan.length === 0
+      ? 'no faults'
+      : `faults ${[...new Set(plan.map(({ kind }) => kind))].toSorted().join(' and ')}`,
+    plural(nodes, 'node'),
+    ...(read('rtt') === '' ? [] : [`--rtt ${read('rtt')}`]),
+  ];
+  return {
+    load: parts.join(', '),
+    data: hasDataSet
+      ? describeDataSet(config as unknown as DataSet)
+      : `no loaded data; ${typeof active === 'number' ? plural(active, 'active key') : 'a few active keys'}`,
+    isolation: `${isolation ?? 'the target has no levels'}; read mode ${read('readMode')}`,
+    hasDataSet,
+  };
+}
+
+/** Returns a line for each aspect. If the variants differ in one, its lines name them. */
+export function listLoadLines(
+  names: readonly string[],
+  runs: readonly Pick<MeasuredRun, 'variant' | 'setup'>[],
+): readonly string[] {
+  const stated = runs
+    .filter(({ setup }) => setup !== undefined)
+    .toSorted((a, b) => a.variant - b.variant);
+  return (['load', 'data', 'isolation'] as const).flatMap((aspect) => {
+    const groups = Map.groupBy(stated, ({ setup }) => setup?.[aspect]);
+    return Array.from(groups, ([text, alike]) => {
+      const owners = [...new Set(alike.map(({ variant }) => names[variant]))].join(', ');
+      return `${aspect}${groups.size > 1 ? ` of ${owners}` : ''}: ${text}`;
+    });
+  });
+}
+
+/** Returns the limit of a result without a difference, unless the runs had a data set. */
+export function describeSmallLoad(runs: readonly MeasuredRun[]): readonly string[] {
+  if (runs.some(({ setup }) => setup?.hasDataSet === true)) return [];
+  return [
+    'The runs used only a few keys, so the result covers no setting that depends on the amount of data; --keys loads a data set.',
+  ];
+}
+
+/** A single run may drift with the machine, so a warning needs most runs of a variant. */
+export function listLoadWarnings(
+  names: readonly string[],
+  all: readonly MeasuredRun[],
+): readonly string[] {
+  return names.flatMap((name, variant) => {
+    const runs = runsOfVariant(all, variant).filter(hasMetricValues);
+    const warn = ({ length }: readonly unknown[], text: string): readonly string[] =>
+      2 * length > runs.length
+        ? [`in ${length} of ${plural(runs.length, 'run')} of ${name}, ${text}`]
+        : [];
+    const drifts = Map.groupBy(
+      runs.flatMap(({ drift }) => drift ?? []),
+      ({ ratio }) => ratio > 1,
+    );
+    return [
+      ...drifts.values().flatMap((alike) =>
+        warn(
+          alike,
+          describeDrift({
+            of: alike[0]?.of ?? 'throughput',
+            ratio: median(alike.map(({ ratio }) => ratio)) ?? 1,
+          }),
+        ),
+      ),
+      ...warn(
+        runs.filter(({ limit }) => limit === 'generator'),
+        'the load generator was saturated, which can hide a difference; try more --workers',
+      ),
+      ...warn(
+        runs.filter(({ values }) => values['knee'] === 0),
+        'no rate met the limit of --knee',
+      ),
+    ];
+  });
+}

@@ -1,0 +1,64 @@
+import type { Change } from '../compare/answer.ts';
+import { describeGainAndPrice } from '../compare/decision.ts';
+import { describeSmallLoad } from '../compare/load-text.ts';
+import type { MetricDefinition } from '../compare/metrics.ts';
+import { CombinationComparer } from './differences.ts';
+import type { CombinationReport } from './sweep-report.ts';
+import type { SweepRun } from './sweep-run.ts';
+
+/**
+ * Returns, for each load, the best combination with its gain and its price. Both refer to the
+ * reference, or to the runner-up if the reference is the best or is disqualified.
+ */
+export function describeSweepDecision(
+  combinations: readonly CombinationReport[],
+  runs: readonly SweepRun[],
+  metrics: readonly MetricDefinition[],
+): readonly string[] {
+  const [deciding] = metrics;
+  const indexOf = (one: CombinationReport): number => combinations.indexOf(one);
+  const nameOf = (one: CombinationReport): string => one.settings || one.name;
+  const comparisons = combinations.filter(({ reference }) => reference !== null).length;
+  const lines = [...Map.groupBy(combinations, ({ load }) => load)].flatMap(([load, alike]) => {
+    const [reference] = alike;
+    if (deciding === undefined || reference === undefined || alike.length < 2) return [];
+    const scope = load === '' ? '' : ` with ${load}`;
+    const [best, ...rest] = alike
+      .filter(({ rank }) => rank !== null)
+      .toSorted((a, b) => (a.rank ?? 0) - (b.rank ?? 0));
+    const rival = rest.includes(reference) ? reference : rest[0];
+    if (best === undefined || rival === undefined)
+      return `No winner${scope}: ${best ? `only ${nameOf(best)}` : 'no combination'} was measured and not disqualified.`;
+    const comparer = new CombinationComparer(runs, indexOf(reference), comparisons);
+    const changes = metrics.map((metric, i): Change => ({
+      ...metric,
+      ...comparer.compare(indexOf(rival), indexOf(best), metric),
+      ...pairEstimates(rival, best, i),
+    }));
+    const gain = describeGainAndPrice(nameOf(rival), changes);
+    if (best.isWinner) return `Best${scope}: ${nameOf(best)}, with ${gain}`;
+    const ties = alike.filter(
+      (one) =>
+        one !== best &&
+        one.disqualified === null &&
+        !comparer.beatsAll(indexOf(best), [indexOf(one)], deciding),
+    );
+    const tied =
+      ties.length > 2 ? `${ties.length} other combinations` : ties.map(nameOf).join(' or ');
+    const lead = `No winner${scope}: ${nameOf(best)} is not significantly better than ${tied}.`;
+    return rest.every(({ rank }) => rank === best.rank) ? lead : `${lead} It leads with ${gain}`;
+  });
+  const isOpen = lines.length > 0 && combinations.every(({ isWinner }) => !isWinner);
+  return [...lines, ...(isOpen ? describeSmallLoad(runs) : [])];
+}
+
+export function pairEstimates(
+  base: CombinationReport | undefined,
+  other: CombinationReport,
+  metric: number,
+): Pick<Change, 'estimates' | 'isAbsolute'> {
+  return {
+    estimates: [base, other].map((one) => one?.estimates[metric]?.value ?? null),
+    isAbsolute: other.estimates[metric]?.isAbsolute === true,
+  };
+}
