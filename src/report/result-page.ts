@@ -71,6 +71,8 @@ export interface ResultTable {
   /** The first cell of each row is its header. */
   readonly rows: readonly (readonly Cell[])[];
   readonly isSortable?: boolean;
+  /** On a narrow screen, each row becomes a list, so that no figure is out of sight. */
+  readonly isStacked?: boolean;
   /** Limits the rows in Markdown, because GitHub limits the size of a job summary. */
   readonly markdownMax?: number;
 }

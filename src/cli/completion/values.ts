@@ -52,25 +52,30 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
       .filter((name) => name in ofRuns)
       .map((name) => [`${verb} ${flagOfOption(name)}`, ofRuns[name]]),
   );
+  const operations = [
+    'write',
+    'read',
+    'reads',
+    'mixed:90/10',
+    'insert',
+    'scan',
+    'cas',
+    'txn',
+    ...YCSB_WORKLOADS.keys(),
+    ...readModes.map((mode) => `read:${mode}`),
+  ];
   const completions: Readonly<Record<string, Iterable<string>>> = {
     ...Object.fromEntries(shared),
     'check --isolation': ALL_ISOLATION_LEVELS,
     'check --allow': TOLERABLE_ANOMALIES,
     'compare --metric': ['p50', 'p99', 'cpu', 'rate', 'unavailable', 'leaderless', 'elections'],
     'bench --defect': [...DEFECTS.keys(), ...CLIENT_BUGS.keys()],
-    '--operations': [
-      'write',
-      'read',
-      'reads',
-      'mixed:90/10',
-      'insert',
-      'scan',
-      'cas',
-      'txn',
-      ...YCSB_WORKLOADS.keys(),
-      ...readModes.map((mode) => `read:${mode}`),
-    ],
-    '--distribution': KEY_DISTRIBUTIONS,
+    ...Object.fromEntries(
+      ['bench', 'compare', 'sweep'].flatMap((command) => [
+        [`${command} --operations`, operations],
+        [`${command} --distribution`, KEY_DISTRIBUTIONS],
+      ]),
+    ),
     'bench --set': settings
       .filter((name) => !name.startsWith('workload.'))
       .map((name) => `${name}=`),

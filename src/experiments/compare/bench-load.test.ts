@@ -9,6 +9,7 @@ vi.setConfig({ testTimeout: 120_000 });
 const plan = (command: string, flags: string) =>
   runWithCapturedOutput(
     splitArgs(`${command} --set raft.fsync=always --set raft.fsync=never --dry-run ${flags}`),
+    () => Promise.reject(new Error('no run may start')),
   );
 
 test.for([

@@ -12,7 +12,6 @@ export function describeGainAndPrice(rival: string, [gain, ...others]: readonly 
   if (gain === undefined) return '';
   const prices = others.flatMap((one) => {
     const {
-      ratio,
       low,
       high,
       isLowerBetter,
@@ -20,7 +19,7 @@ export function describeGainAndPrice(rival: string, [gain, ...others]: readonly 
     } = one;
     const sign = isLowerBetter ? 1 : -1;
     const isSignificant = sign * (((isLowerBetter ? low : high) ?? 1) - 1) > 0;
-    const isSuspected = sign * ((ratio ?? 1) - 1) > SUSPECTED_PRICE_MIN;
+    const isSuspected = sign * ((other ?? 0) / (base ?? 0) - 1) > SUSPECTED_PRICE_MIN;
     if (sign * ((other ?? 0) - (base ?? 0)) <= 0 || !(isSignificant || isSuspected)) return [];
     if (isSignificant) return `${one.title} ${describeChange(one)}`;
     return `${one.title} ${describeChange({ ...one, low: null }, '')} (not significant)`;

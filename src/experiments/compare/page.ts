@@ -109,18 +109,21 @@ export function buildComparisonBlocks(
   return {
     decision: comparison.decision?.[0],
     outcome: outcomeBlock(comparison),
-    estimates: figureTable('Estimates and differences', header, [
-      ...listShownComparisons(comparison).map((one) => [
-        one.title,
-        ...one.estimates.map((value) => metricCell(one, value)),
-        { content: describeDifference(one), tone: toneOfDifference(one) },
+    estimates: {
+      isStacked: true,
+      ...figureTable('Estimates and differences', header, [
+        ...listShownComparisons(comparison).map((one) => [
+          one.title,
+          ...one.estimates.map((value) => metricCell(one, value)),
+          { content: describeDifference(one), tone: toneOfDifference(one) },
+        ]),
+        [
+          'error rate of all runs',
+          ...variants.map(({ operations = null }) => formatErrorRate(operations)),
+          other?.failsMoreOften === true ? 'clearly higher' : lower,
+        ],
       ]),
-      [
-        'error rate of all runs',
-        ...variants.map(({ operations = null }) => formatErrorRate(operations)),
-        other?.failsMoreOften === true ? 'clearly higher' : lower,
-      ],
-    ]),
+    },
     setup: { type: 'list', items: comparison.setup ?? [] },
     details: { type: 'list', items: details ?? violations },
   };

@@ -57,8 +57,8 @@ test('with leader faults, the front is the one of the terminal and the JSON', ()
 test('the table of the sweep page has the figures of the terminal, and shows markup as text', async () => {
   const page = await renderSweepPage(sweep, 'absent');
   const table = readTable(page, 'Estimates of each combination');
-  expect(table.map((row) => row.slice(3))).toEqual(
-    formatSweepTable(sweep.result).map((line) => line.trim().split(/ {2,}/).slice(2)),
+  expect(table.map((row) => row.slice(4))).toEqual(
+    formatSweepTable(sweep.result).map((line) => line.trim().split(/ {2,}/).slice(3)),
   );
   expect(table.slice(2).map((row) => row.slice(0, 2))).toEqual([
     ['#2 fast', 'Pareto front'],

@@ -17,6 +17,7 @@ export function buildEstimateTable(result: SweepResult): TableBlock {
     type: 'table',
     label: 'Estimates of each combination',
     isSortable: true,
+    isStacked: true,
     columns: [
       { title: 'estimate' },
       { title: 'status', isHtmlOnly: true },
@@ -65,8 +66,9 @@ export function buildDifferenceTables(result: SweepResult): readonly TableBlock[
   const shown = listShownMetrics(result);
   const compared = result.combinations.filter(({ reference }) => reference !== null);
   if (compared.every(({ ratios }) => ratios.every(({ ratio }) => ratio === null))) return [];
-  return [...Map.groupBy(compared, ({ reference }) => reference)].map(([reference, alike]) =>
-    figureTable(
+  return [...Map.groupBy(compared, ({ reference }) => reference)].map(([reference, alike]) => ({
+    isStacked: true,
+    ...figureTable(
       `Differences against ${reference}`,
       [`against ${reference}`, ...shown.map(({ metric }) => metric.title)],
       alike.map((one) => [
@@ -80,7 +82,7 @@ export function buildDifferenceTables(result: SweepResult): readonly TableBlock[
         }),
       ]),
     ),
-  );
+  }));
 }
 
 function markWinner({ name, isWinner }: CombinationReport): string {

@@ -125,7 +125,8 @@ export function renderChartsFolded(charts: readonly Chart[], openCount = 4): rea
   ];
 }
 
-const UNWRAPPED_LENGTH_MAX = 16;
+/** A figure may wrap before its interval and after it. */
+const FIGURE_BREAK_PATTERN = / (?=\()|(?<=\),) /;
 
 /** Renders a table in a scrollable region; undefined if there are no rows. */
 export function renderTable({
@@ -133,6 +134,7 @@ export function renderTable({
   columns,
   rows,
   isSortable,
+  isStacked,
 }: ResultTable): SafeHtml | undefined {
   if (rows.length === 0) return undefined;
   const styleOf = (column: number): string => (columns[column]?.isNumeric === true ? '' : 'text');
@@ -143,11 +145,17 @@ export function renderTable({
     const cells = row.map((cell, i) => {
       const { content, tone, sortValue } = toTableCell(cell);
       const sort = sortValue === undefined ? '' : escapedHtml` data-sort="${sortValue}"`;
-      const isLong = typeof content === 'string' && content.length > UNWRAPPED_LENGTH_MAX;
-      const attributes = escapedHtml`class="${styleOf(i) || (isLong ? 'wraps' : '')} ${tone}"${sort}`;
+      const parts =
+        styleOf(i) === '' && typeof content === 'string' ? content.split(FIGURE_BREAK_PATTERN) : [];
+      const attributes = escapedHtml`class="${parts.length > 1 ? 'wraps' : styleOf(i)} ${tone}"${sort}`;
+      const shown =
+        parts.length > 1
+          ? parts.map((part, at) => escapedHtml`${at === 0 ? '' : ' '}<span>${part}</span>`)
+          : content;
+      const column = isStacked === true ? escapedHtml` data-column="${columns[i]?.title}"` : '';
       return i === 0
         ? escapedHtml`<th scope="row" ${attributes}>${content}</th>`
-        : escapedHtml`<td ${attributes}>${content}</td>`;
+        : escapedHtml`<td ${attributes}${column}>${shown}</td>`;
     });
     return escapedHtml`<tr>${cells}</tr>\n`;
   });

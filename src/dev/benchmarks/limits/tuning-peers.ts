@@ -112,7 +112,7 @@ export const tuningRedis: Scenario = {
     compareWithPeer(context, {
       name: 'redis',
       common: {},
-      setting: 'redis.server.appendfsync',
+      setting: 'redis.fsync',
       values: ['always', 'everysec'],
       peer: 'redis-benchmark',
       async measure(runPeer) {
