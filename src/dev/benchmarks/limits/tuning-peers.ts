@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { chmod, writeFile } from 'node:fs/promises';
+import { chmod, realpath, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import type { ComparisonDocument } from '../../../experiments/compare/document.ts';
@@ -53,7 +53,7 @@ async function compareWithPeer({ id, log }: ScenarioContext, tuning: Tuning): Pr
     const runPeer = async (args: string): Promise<string> =>
       (
         await promisify(execFile)(
-          path.join(path.dirname(file), peer),
+          path.join(path.dirname(await realpath(file)), peer),
           [...address, ...args.split(' ')],
           options,
         )

@@ -5,6 +5,8 @@ export const target = {
   nodes: 1,
   functions: ['read', 'write', 'scan'],
   resolveSettings: (given) => given,
+  promises: () => ({ consistency: 'linearizable' }),
+  probe: async (url) => ((await fetch(url)).ok ? {} : undefined),
   launch: ({ clientPort, settings }) => ({
     command: process.execPath,
     args: ['./node.mjs', String(clientPort), JSON.stringify(settings)],
