@@ -10,6 +10,7 @@ import type { Manifest } from '../results/manifest.ts';
 import type { RunOptions } from './run-options.ts';
 import { executeOnFakeStore } from './testing/fake-run.ts';
 import { lagBy, LaggingStore, type Replay, stopAt } from './testing/lagging-store.ts';
+import { checkProbeWrites } from './gates/probe-writes.ts';
 
 const CURRENT = [lagBy(0)];
 const REGISTERS = {
@@ -96,6 +97,16 @@ describe('the probe', () => {
       'unproven',
       'broken',
     ]);
+  });
+
+  test.each([
+    [2, 1],
+    [9, 0],
+  ])('with no acknowledgment after %i s, fails %i sanity checks', async (seconds, count) => {
+    const { statistics } = await run([CURRENT, CURRENT], {}, (store) => {
+      store.losesResponse = (ns) => ns > seconds * SECOND;
+    });
+    expect(checkProbeWrites(defined(statistics, 'no statistics'), 10 * SECOND)).toHaveLength(count);
   });
 
   test('uses one key, and sends each endpoint fewer than 200 requests per second', async () => {
@@ -185,6 +196,25 @@ describe.each([
     const { report, judge } = await run([CURRENT, [lagBy(2 * SECOND)]], options);
     expect((report.rows[2]?.p50Ns ?? 0) / SECOND).toBeCloseTo(2, 0);
     expect(judge('staleness(max) < 3s')).toBe('passed');
+  });
+
+  test('the fresh reads of other nodes do not hide the median age of a replica', async () => {
+    const { report, judge } = await run([CURRENT, CURRENT, [lagBy(2 * SECOND)]], options);
+    expect(report.rows[0]?.p50Ns).toBe(0);
+    expect([judge('staleness(p50) < 1s'), judge('staleness(p50) < 3s')]).toEqual([
+      'broken',
+      'passed',
+    ]);
+  });
+
+  test.each([
+    [stopAt(7 * SECOND), 'broken'],
+    [lagBy(2 * SECOND), 'passed'],
+  ])('a replica must also catch up with writes that timed out (%#)', async (replica, expected) => {
+    const { judge } = await run([CURRENT, [replica]], options, (store) => {
+      store.losesResponse = (ns) => ns > 6.9 * SECOND;
+    });
+    expect(judge('staleness(max) < 15s')).toBe(expected);
   });
 
   test('a store that is behind as a whole has not lost its writes', async () => {

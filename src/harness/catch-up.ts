@@ -40,7 +40,7 @@ export interface CatchUpOptions extends ClientDependencies {
  */
 export async function awaitCatchUp(options: CatchUpOptions): Promise<CatchUpRecord> {
   const { lag, nodes, clock, firstProcess, mayLag } = options;
-  const lastWriteNs = lag.newestWrite?.confirmedNs ?? clock.now();
+  const lastWriteNs = lag.findLastConfirmationNs() ?? clock.now();
   await using owned = new AsyncDisposableStack();
   const readers = nodes.map((node, i) => {
     const client = new LogicalClient(options, () => node, firstProcess + i, nodes.length);

@@ -10,7 +10,7 @@ const KEY_AGE_PER_LAG = 5;
 
 /** A write that was acknowledged, or whose value a read has returned. */
 interface ConfirmedWrite {
-  /** -Infinity if only a read has confirmed the write. */
+  /** -Infinity while the write that a read has confirmed is still pending. */
   readonly invokedNs: number;
   readonly confirmedNs: number;
 }
@@ -19,6 +19,8 @@ interface TrackedKey {
   /** In the order of their confirmation. */
   readonly writes: ConfirmedWrite[];
   readonly positions: Map<Json, number>;
+  /** The invocation time of each write with an unknown outcome, by its value. */
+  readonly unacknowledged: Map<Json, number>;
   /** For each node whose last read was stale, the oldest write that this read missed. */
   readonly missed: Map<NodeId, ConfirmedWrite>;
   /** For each node, the write of its last miss and the number of fresh reads since then. */
@@ -55,6 +57,7 @@ export class LagTracker {
     if (key === undefined) return;
     const tracked = getOrCreate(this.#keys, key, createTrackedKey);
     tracked.mayBeDeleted ||= f === 'delete';
+    if (completion.type === 'info') this.#recordUnknownWrite(tracked, operation);
     if (completion.type !== 'ok') return;
     for (const { type, value } of this.#workload.effects?.(invocation, completion) ?? []) {
       if (type === 'wrote') {
@@ -66,6 +69,18 @@ export class LagTracker {
       this.#recordRead(tracked, operation.node, missed);
       if (missed !== undefined && setsKeyAge)
         this.#recordLag(invokedNs - missed.confirmedNs, invokedNs);
+    }
+  }
+
+  /** Such a write may have taken effect. Once one node has returned it, the others must catch up. */
+  #recordUnknownWrite(tracked: TrackedKey, { invocation, invokedNs }: FinishedOperation): void {
+    const applied = { type: 'ok', value: invocation.value, applied: true } as const;
+    for (const { type, value } of this.#workload.effects?.(invocation, applied) ?? []) {
+      if (type !== 'wrote') continue;
+      const position = tracked.positions.get(value) ?? -1;
+      const returned = tracked.writes[position];
+      if (returned === undefined) tracked.unacknowledged.set(value, invokedNs);
+      else tracked.writes[position] = { ...returned, invokedNs };
     }
   }
 
@@ -96,7 +111,10 @@ export class LagTracker {
     const isAbsent = value === null || value === '';
     if (isAbsent && mayBeDeleted) return undefined;
     if (!isAbsent && !positions.has(value))
-      confirmWrite(tracked, value, { invokedNs: -Infinity, confirmedNs: completedNs });
+      confirmWrite(tracked, value, {
+        invokedNs: tracked.unacknowledged.get(value) ?? -Infinity,
+        confirmedNs: completedNs,
+      });
     const position = positions.get(value) ?? -1;
     const returned = writes[position];
     this.#newestReadNs = Math.max(this.#newestReadNs, returned?.invokedNs ?? -Infinity);
@@ -133,6 +151,17 @@ export class LagTracker {
     return this.#keys.has(this.#newestWrite?.key ?? '') ? this.#newestWrite : undefined;
   }
 
+  /** The time at which a write was last acknowledged, or first returned by a read. */
+  findLastConfirmationNs(): number | undefined {
+    const ns = this.#keys
+      .values()
+      .reduce(
+        (max, { writes }) => Math.max(max, writes.at(-1)?.confirmedNs ?? -Infinity),
+        -Infinity,
+      );
+    return ns === -Infinity ? undefined : ns;
+  }
+
   /** The invocation time of the newest write that any read has returned. */
   get newestReadNs(): number {
     return this.#newestReadNs;
@@ -147,6 +176,7 @@ function createTrackedKey(): TrackedKey {
   return {
     writes: [],
     positions: new Map(),
+    unacknowledged: new Map(),
     missed: new Map(),
     lastMiss: new Map(),
     mayBeDeleted: false,

@@ -15,10 +15,13 @@ import {
   withNote,
 } from './threshold-value.ts';
 import type { Metric, Threshold } from './threshold.ts';
+import type { NodeStalenessRow } from '../staleness/rows.ts';
 
 type StalenessMetric = Extract<Metric, { readonly type: 'staleness' }>;
 
 const QUANTILE_SHARES = { p50: 0.5, p99: 0.99, max: 1 } as const;
+/** The quantile of a node with fewer stale reads could be a single outlier. */
+const STALE_READS_OF_NODE_MIN = 10;
 
 /**
  * Evaluates a threshold on staleness or visibility. A corrupt read or a lost write breaks it, because
@@ -62,17 +65,19 @@ function findUnboundedAnomaly(staleness: StalenessReport | undefined): string | 
 
 type ResultBuilder = (value: MetricValueOrReason) => ThresholdResult;
 
-/** The limit must hold for the measured reads, and for both bounds on all reads. */
+/** The limit must hold for the measured reads, for those of each node, and for both bounds on all reads. */
 function evaluateAges(
   { name, statistic }: StalenessMetric,
   staleness: StalenessReport,
   resultOf: ResultBuilder,
 ): ThresholdResult {
   const [isTime, isMax] = [name === 'staleness', statistic === 'max'];
-  const [all] = staleness.rows;
-  const versions = { p50: all?.versionsP50, p99: all?.versionsP99, max: all?.versionsMax };
-  const ageNs = staleness.delta === null ? null : all?.[`${statistic}Ns`];
-  const measured = isTime ? ageNs : versions[statistic];
+  const [all, ...nodes] = staleness.rows;
+  const valueOf = (row: NodeStalenessRow): number | null => {
+    if (isTime) return staleness.delta === null ? null : row[`${statistic}Ns`];
+    return { p50: row.versionsP50, p99: row.versionsP99, max: row.versionsMax }[statistic];
+  };
+  const measured = all && valueOf(all);
   if (typeof measured !== 'number') return resultOf(lacksTimes(statistic));
   const { least, most } = boundStaleness(
     staleness,
@@ -83,6 +88,12 @@ function evaluateAges(
   const isRaised = least > Math.ceil(measured) && (isMax || (ofMeasured.kept && !ofLeast.kept));
   const source = isMax ? `from ${isTime ? 'Δ' : 'k'}-atomicity` : 'in every order of the writes';
   const result = isRaised ? withNote(ofLeast, source) : ofMeasured;
+  // Otherwise the share of the reads that went to the primary would decide.
+  const [stalest] = nodes
+    .filter((row) => row.stale >= STALE_READS_OF_NODE_MIN && (valueOf(row) ?? 0) > measured)
+    .toSorted((a, b) => (valueOf(b) ?? 0) - (valueOf(a) ?? 0));
+  const ofNode = stalest && withNote(resultOf(valueOf(stalest) ?? 0), `on ${stalest.node}`);
+  if (result.kept && ofNode?.kept === false) return ofNode;
   if (!result.kept || (ofLeast.kept && ofMost.kept)) return result;
   const reads = plural(countUnmeasuredReads(staleness), 'read');
   return resultOf({ why: `${reads} could not be measured and may break the limit` });

@@ -28,6 +28,8 @@ import { excuseKnownViolations, formatUtcDate, type KnownViolationsFile } from '
 import type { RecordedRun, RunContext } from './record.ts';
 import { checkCatchUpGate } from './lag-measurement.ts';
 import { suggestReplicasFlag } from './replicas.ts';
+import { checkProbeWrites } from '../../harness/gates/probe-writes.ts';
+import { sendNote } from '../control.ts';
 
 /** The checker's time budget after an interruption, when the user wants a quick exit. */
 const INTERRUPTED_CHECK_BUDGET_NS = 5_000_000_000;
@@ -81,12 +83,14 @@ export async function analyzeRun(
       checkerBudget(recorded, context),
     ),
   );
+  const hints = suggestReplicasFlag(config, assessment?.anomalies);
+  for (const hint of hints) sendNote(control, `note: ${hint}\n`);
   const outcome: RunOutcome = {
     exit: interruptExit(control.signal) ?? EXIT.pass,
     interrupted: control.signal.aborted,
     endedEarly: result?.endedEarly ?? null,
     errors: errors.map((error) => ({ ...toRunError(error), exit: exitCodeOf(error) })),
-    notes: [...recorded.notes, ...suggestReplicasFlag(config, assessment?.anomalies)],
+    notes: [...recorded.notes, ...hints],
     gatesKept: result?.passedGates ?? [],
     // An interrupted run does not wait for the nodes to respond.
     silentNodes: control.signal.aborted ? [] : (result?.silentNodes ?? []),
@@ -192,6 +196,9 @@ function evaluateThresholds(
   const gateFailures = [
     ...checkDeliveryGate(limits, statistics),
     ...checkCatchUpGate(limits, result?.catchUp),
+    ...(config.workload.polling && config.plan.length === 0
+      ? checkProbeWrites(statistics, config.durationNs)
+      : []),
   ];
   return { statistics, gateFailures: hasStalled ? [] : gateFailures };
 }

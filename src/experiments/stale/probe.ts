@@ -34,6 +34,8 @@ import {
   type OutputFlags,
   saveStaleness,
 } from './publish.ts';
+import { formatErrorSummary } from '../../analysis/statistics/operation-counts.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
 
 /**
  * Runs the workload `visibility`, and reports how long after a write each node may be read.
@@ -63,23 +65,27 @@ export async function runProbe(
   const record = await readRunRecord(directory);
   const summary = await summarizeRun(record, { honorsPromise: true, exit });
   const outcome = decideOutcome([{ subject: 'the probe', directory, ...summary }]);
+  const errors = [formatErrorSummary(record.statistics?.counts ?? null) ?? []]
+    .flat()
+    .map((text) => `errors: ${escapeToOneLine(text)}`);
   // The run has reported a history that cannot be read.
   const staleness = await reads?.staleness().catch(() => undefined);
   if (staleness === undefined || !hasMeasuredReads(staleness)) {
     const json = { schema: STALENESS_SCHEMA, directory, visibility: [], ...outcome };
-    sendResult(control, json, wrapped(outcomeText(outcome)));
+    sendResult(control, json, wrapped([...errors, outcomeText(outcome)].join('\n')));
     return { exit, json };
   }
   const thresholds = record.statistics?.thresholds ?? [];
   // The lines of the thresholds explain their exit codes.
   const isExplained = thresholds.some((one) => exitCodeOfThreshold(one) === exit);
-  const notes = [...(record.outcome?.notes ?? []), ...(isExplained ? [] : outcomeLines(outcome))];
+  const remarks = [...(record.outcome?.notes ?? []), ...errors, ...warnOfStalePrimary(staleness)];
+  const notes = [...remarks, ...(isExplained ? [] : outcomeLines(outcome))];
   const json = {
     file: directory,
     directory,
     ...buildStalenessJson(staleness),
     thresholds,
-    remarks: record.outcome?.notes ?? [],
+    remarks,
     ...outcome,
   };
   const lines = flags.verbose === true ? formatStaleness(staleness) : formatAnswer(staleness);
@@ -95,6 +101,18 @@ function formatAnswer(staleness: StalenessReport): readonly string[] {
     ...describeReadGuarantees(staleness),
     ...describeResolution(staleness),
     ...listCaveats(staleness),
-    ...formatTable(buildVisibilityTable(staleness)).map((line) => `  ${line}`),
+    ...(staleness.visibility.length === 0 ? [] : formatTable(buildVisibilityTable(staleness))).map(
+      (line) => `  ${line}`,
+    ),
   ];
+}
+
+/** A write that is dropped and then overwritten looks like a late one. */
+function warnOfStalePrimary({ visibility: nodes }: StalenessReport): readonly string[] {
+  return nodes
+    .filter(({ role, missed }) => role === 'primary' && missed > 0)
+    .map(
+      ({ node, missed }) =>
+        `warning: the primary ${node} missed ${missed} of the acknowledged writes, which no lag of a replica explains; the store may have dropped them`,
+    );
 }

@@ -30,6 +30,8 @@ export class LaggingStore {
   /** Returns true for an acknowledged write that the store discards. */
   dropsWrite: (nowNs: number) => boolean = () => false;
   isDown: (node: string, nowNs: number) => boolean = () => false;
+  /** Returns true for a write that takes effect without an acknowledgment. */
+  losesResponse: (nowNs: number) => boolean = () => false;
   reportsRoles = true;
 
   /** @param endpoints - the servers behind each endpoint, which get its connections in turn */
@@ -99,6 +101,6 @@ export class LaggingStore {
       };
     if (node !== 'n1') return { type: 'fail', error: 'the node is read-only' };
     if (!this.dropsWrite(nowNs)) versions.push({ value, atNs: nowNs });
-    return { type: 'ok', value };
+    return this.losesResponse(nowNs) ? { type: 'info', error: 'timeout' } : { type: 'ok', value };
   }
 }
