@@ -20,7 +20,7 @@ const stage = (seconds: number, name: string): ClusterEvent => ({
   stage: name,
 });
 /** A fault from 10 s to 12 s. A new leader is seen at 10.5 s. */
-const fault = (kind: string): ClusterEvent => ({
+const fault = (kind: string, hasElection = true): ClusterEvent => ({
   time: 30e9,
   type: 'fault',
   fault: 0,
@@ -38,7 +38,7 @@ const fault = (kind: string): ClusterEvent => ({
   healedNs: 12e9,
   processes: [],
   victimOperations: { ok: 0, fail: 0, info: 0, servedElsewhere: 0 },
-  election: { node: 'n2', term: 3, termBefore: 2, atNs: 10.5e9 },
+  election: hasElection ? { node: 'n2', term: 3, termBefore: 2, atNs: 10.5e9 } : null,
 });
 
 test('elections before and after the workload do not count as unnecessary', () => {
@@ -59,6 +59,18 @@ test('an election during a slow-link fault counts as unnecessary', () => {
 
 test('the election count is null for a store that reports no terms', () => {
   expect(measureLeadership([stage(2, 'run'), status(3, null)]).needlessElections).toBeNull();
+});
+
+test.each(['kill', 'pause', 'partition'])(
+  'a %s without a failover counts as its duration',
+  (kind) => {
+    expect(measureLeadership([fault(kind, false)]).leaderlessNs).toBe(2e9);
+    expect(measureLeadership([fault(kind, false), fault(kind)]).leaderlessNs).toBe(1.25e9);
+  },
+);
+
+test('a fault that the leader should survive adds no leaderless time without an election', () => {
+  expect(measureLeadership([fault('slow', false)]).leaderlessNs).toBeNull();
 });
 
 test('leaderless time runs from the start of a fault until a new leader is seen', () => {

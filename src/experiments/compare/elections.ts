@@ -1,11 +1,15 @@
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import { RECOVERY_PHASE_NS } from '../../analysis/statistics/phase.ts';
+import { lookUpShape } from '../../../nemesis/index.ts';
 
 export interface LeadershipMetrics {
   /** Elections and split votes that no fault explains; null if the target reports no terms. */
   readonly needlessElections: number | null;
-  /** The mean time from a leader fault until a new leader was seen; null without such faults. */
+  /**
+   * The mean time from a leader fault until a new leader was seen; null without such faults. A
+   * failover that never finished counts as the duration of its fault, which is a lower bound.
+   */
   readonly leaderlessNs: number | null;
 }
 
@@ -47,10 +51,13 @@ function faultExplainsElection(fault: FaultRecord, time: number): boolean {
 }
 
 function meanLeaderlessNs(faults: readonly FaultRecord[]): number | null {
-  const times = faults.flatMap((fault) =>
-    fault.outcome === 'injected' && fault.leader !== null && fault.election !== null
-      ? [fault.election.atNs - fault.startedNs]
-      : [],
-  );
+  const times = faults.flatMap((fault) => {
+    if (fault.outcome !== 'injected' || fault.leader === null) return [];
+    if (fault.election !== null) return [fault.election.atNs - fault.startedNs];
+    // A leader survives a fault such as a slow link. `required` cannot tell, because it omits the
+    // election of a fault that has fixed times.
+    const needsElection = lookUpShape(fault)?.evidence.some(({ isElection }) => isElection);
+    return needsElection === true ? [fault.healedNs - fault.startedNs] : [];
+  });
   return times.length === 0 ? null : times.reduce((sum, one) => sum + one, 0) / times.length;
 }
