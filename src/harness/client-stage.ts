@@ -21,6 +21,7 @@ import type { RunTimeouts, RunOptions } from './run-options.ts';
 import type { SharedStage, WorkloadClients } from './workload-clients.ts';
 import type { WorkloadSession } from './workload-session.ts';
 import { isLeaderlessService } from '../contracts/servers.ts';
+import { findLongestRoundTripNs } from '../contracts/round-trips.ts';
 
 const PROGRESS_INTERVAL_NS = 2_000_000_000;
 /** The default if a target does not declare how long its nodes take to detect a dead leader. */
@@ -49,7 +50,7 @@ export class WorkloadStage {
   readonly #context: WorkloadStageOptions;
   readonly #beganNs: number;
   readonly #phases = new PhaseTracker(FINAL_RECOVERY_NS);
-  readonly #victimOperations = new VictimOperationCounter();
+  readonly #victimOperations: VictimOperationCounter;
   /** Undefined for a workload without writes, or with an eventual model. */
   readonly #goals: SharedGoals | undefined;
   readonly #workloads: readonly WorkloadClients[];
@@ -69,6 +70,7 @@ export class WorkloadStage {
     this.#context = context;
     const { options, cluster, observer, stop, workloads } = context;
     const { nodes, processes, isRemote = false } = cluster;
+    this.#victimOperations = new VictimOperationCounter(options.roundTrips);
     // Creating the CPU meter takes milliseconds, so it comes before the clients' start time.
     const nodePids = isRemote ? [] : nodes.flatMap((node) => processes?.pid(node) ?? []);
     const nodesCpu = new ProcessGroupCpuMeter(nodePids);
@@ -198,9 +200,11 @@ export class WorkloadStage {
   }
 
   get failoverTimeouts(): FailoverTimeouts {
-    const { target, settings, failoverTimeoutNs } = this.#context.options;
-    const declaredNs = target.electionTimeoutNsMax?.(settings);
-    return { electionTimeoutNsMax: declaredNs ?? DEFAULT_ELECTION_TIMEOUT_NS, failoverTimeoutNs };
+    const { target, settings, failoverTimeoutNs, roundTrips } = this.#context.options;
+    const declaredNs = target.electionTimeoutNsMax?.(settings) ?? DEFAULT_ELECTION_TIMEOUT_NS;
+    // The pre-vote and the vote each take a round trip.
+    const votingNs = 2 * findLongestRoundTripNs(roundTrips);
+    return { electionTimeoutNsMax: declaredNs + votingNs, failoverTimeoutNs };
   }
 
   #createGoalClients(): GoalClients {

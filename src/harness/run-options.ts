@@ -25,6 +25,7 @@ import type { ReadRoutingMode } from './interpreter/placement.ts';
 import type { RunProgress } from './progress.ts';
 import type { IsolationLevel } from '../../checker/index.ts';
 import type { CatchUpRecord } from '../results/catch-up.ts';
+import type { RoundTrips } from '../contracts/round-trips.ts';
 
 /** The stages of a run, in order. */
 export type HarnessStage = 'up' | 'settle' | 'run' | 'heal' | 'final-reads' | 'audit' | 'down';
@@ -77,6 +78,8 @@ export interface RunOptions {
   readonly readFrom?: ReadRoutingMode | undefined;
   /** The nodes that send reads to replicas, whatever role they report. */
   readonly replicasBehind?: readonly string[] | undefined;
+  /** The times that the cluster adds to its links. Waits and fault evidence allow for them. */
+  readonly roundTrips?: RoundTrips | undefined;
   /** Whether the promise allows stale reads. */
   readonly hasWeakReads?: boolean | undefined;
   /** Starts the cluster. On abort, it stops the nodes that it has started and rejects. */

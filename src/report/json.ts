@@ -56,6 +56,8 @@ export interface RunJson {
   readonly workload: string | null;
   /** The number of nodes, without spare nodes. */
   readonly nodes: number | null;
+  /** The round-trip times between the nodes, in words. Present only with `--rtt`. */
+  readonly rtt?: string;
   /** The bug that `--defect` planted in every node. */
   readonly plantedBug: string | null;
   /** The `keyPrefix` and `description` of the written data, and whether it `stays`. Present only for a running cluster. */
@@ -147,7 +149,15 @@ export interface ListedRun {
 
 export type RunIdentifyingFields = Pick<
   RunJson,
-  'directory' | 'seed' | 'target' | 'program' | 'workload' | 'nodes' | 'plantedBug' | 'footprint'
+  | 'directory'
+  | 'seed'
+  | 'target'
+  | 'program'
+  | 'workload'
+  | 'nodes'
+  | 'rtt'
+  | 'plantedBug'
+  | 'footprint'
 >;
 
 export function buildRunJson(facts: RunResults, identity: RunIdentifyingFields): RunJson {
@@ -197,6 +207,7 @@ export function buildReportJson(record: LoadedRunDirectory, files: readonly stri
     program: manifest?.program ?? null,
     workload: manifest?.workload ?? null,
     nodes: manifest?.nodes ?? null,
+    ...(manifest?.rtt !== undefined && { rtt: manifest.rtt }),
     plantedBug: manifest?.plantedBug ?? null,
     ...(manifest?.footprint && { footprint: manifest.footprint }),
   };

@@ -59,6 +59,8 @@ export interface Manifest {
   readonly documented?: DocumentedAnomalies;
   /** The terms of each workload, by its name. Absent in older runs. */
   readonly terms?: Readonly<Record<string, CheckTerms>>;
+  /** The round-trip times between the nodes, in words. Present only with `--rtt`. */
+  readonly rtt?: string;
   /** The data that the run writes to a running cluster. Absent in older runs. */
   readonly footprint?: FootprintRecord;
   /** Every option with its final value, defaults included. */

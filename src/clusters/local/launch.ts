@@ -25,6 +25,7 @@ import {
 import { HOST } from './protocol.ts';
 import { createLocalFileControl } from './node-files.ts';
 import { runToEnd } from './run-to-end.ts';
+import type { RoundTrips } from '../../contracts/round-trips.ts';
 
 export interface LocalClusterOptions {
   readonly target: LaunchableTarget;
@@ -41,6 +42,8 @@ export interface LocalClusterOptions {
   readonly settings: Readonly<Record<string, string>>;
   /** Connects nodes without proxies, which removes their latency but disables network faults. */
   readonly hasDirectLinks?: boolean | undefined;
+  /** The link proxies add these times, so the links must not be direct. */
+  readonly roundTrips?: RoundTrips | undefined;
   /** The two versions of an upgrade or downgrade. By default the target's own version runs. */
   readonly versions?: UpgradeVersionPair | undefined;
   readonly clusterId: string;
@@ -108,6 +111,10 @@ export async function launchClusterAt(
   options: LocalClusterOptions,
   claimed?: ClaimedPorts,
 ): Promise<LocalCluster> {
+  assert(
+    options.roundTrips === undefined || options.hasDirectLinks !== true,
+    'direct links cannot have round-trip times',
+  );
   await using opening = new AsyncDisposableStack();
   opening.use(claimed);
   // Build the commands first, so that an invalid setting fails before any process starts.
@@ -129,6 +136,7 @@ export async function launchClusterAt(
       layout: options.hasDirectLinks === true ? { ...layout, links: [] } : layout,
       spares: nameNodes(options.nodes + (options.spares ?? 0)).slice(options.nodes),
       ...commands,
+      roundTrips: options.roundTrips,
       logDir: options.logDir,
       removeOnExit: options.removeOnExit ?? [],
       claimed,

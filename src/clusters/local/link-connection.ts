@@ -162,7 +162,7 @@ export class LinkConnection {
   /** Resets the connection after the link's maximum delay, so the reset never overtakes data. */
   #resetAfterDelay(): void {
     clearTimeout(this.#timer);
-    const dueMs = this.#gate.latestDeliveryTimeMs();
+    const dueMs = Math.max(this.#gate.baseDeliveryTimeMs(), this.#gate.latestDeliveryTimeMs());
     if (dueMs === 0) {
       this.#closeBothSides();
       return;

@@ -44,12 +44,19 @@ export class LinkFaultState {
     lostResponses: 0,
   };
 
+  readonly #baseDelayNs: number;
+
+  /** @param baseDelayNs - the delay of each direction without faults */
+  constructor(baseDelayNs: number) {
+    this.#baseDelayNs = baseDelayNs;
+  }
+
   get isOpen(): boolean {
     return this.#cutCount === 0;
   }
 
   get hasActiveDelay(): boolean {
-    return this.#delay !== undefined;
+    return this.#delay !== undefined || this.#baseDelayNs > 0;
   }
 
   /** Adds a cut. Returns whether the link was open before. */
@@ -76,18 +83,26 @@ export class LinkFaultState {
     this.#delay = findLongestDelay(this.#delays);
   }
 
-  /** Returns the `performance.now()` time at which to forward new data, or 0 for immediately. */
+  /** Returns the `performance.now()` time at which new data is due without faults, or 0 for now. */
+  baseDeliveryTimeMs(): number {
+    return this.#baseDelayNs === 0 ? 0 : performance.now() + this.#baseDelayNs / MILLISECOND;
+  }
+
+  /** Returns the `performance.now()` time until which a fault delays new data, or 0 if none does. */
   drawDeliveryTimeMs(): number {
     if (this.#delay === undefined) return 0;
     const { delayNs, jitterNs } = this.#delay;
-    const waitNs = delayNs + (2 * Math.random() - 1) * jitterNs;
+    const waitNs = this.#baseDelayNs + delayNs + (2 * Math.random() - 1) * jitterNs;
     return performance.now() + waitNs / MILLISECOND;
   }
 
   /** Returns the upper bound of `drawDeliveryTimeMs`, with maximum jitter. */
   latestDeliveryTimeMs(): number {
     if (this.#delay === undefined) return 0;
-    return performance.now() + (this.#delay.delayNs + this.#delay.jitterNs) / MILLISECOND;
+    return (
+      performance.now() +
+      (this.#baseDelayNs + this.#delay.delayNs + this.#delay.jitterNs) / MILLISECOND
+    );
   }
 
   addThrottle(throttle: Throttle): void {

@@ -8,6 +8,13 @@ export const PACKET_BYTES: number = 1_400;
 /** The buffer limit on a slow link. A small buffer would turn a delay into a bandwidth limit. */
 const DELAYED_BUFFER_BYTES_MAX = 4 * 1024 * 1024;
 
+/** When a chunk or a FIN may be forwarded, in `performance.now()` times. Zero means immediately. */
+interface DueTimes {
+  /** No heal shortens this wait, and it is no evidence of a fault. */
+  readonly baseMs: number;
+  faultMs: number;
+}
+
 /**
  * One direction of a connection. Data is buffered until the link is open and its delay has passed,
  * then forwarded in order with one write at a time. So when a cut starts, at most one chunk (64
@@ -19,13 +26,12 @@ export class DelayedSocketForwarder {
   readonly #lane: LinkDirectionState;
   readonly #intercept: ((chunk: Buffer) => boolean) | undefined;
   readonly #pending: Buffer[] = [];
-  /** The time at which each pending chunk may be forwarded (see `LinkFaultState.drawDeliveryTimeMs`). */
-  readonly #dueMs: number[] = [];
+  /** One entry for each pending chunk, and a last one for the FIN. */
+  readonly #due: DueTimes[] = [];
   #pendingBytes = 0;
   #sink: Socket | undefined;
   #isWriting = false;
   #sourceHasEnded = false;
-  #endDueMs = 0;
   #sinkWasEnded = false;
   /** True if the next chunk had to wait for bandwidth. */
   #hasQueued = false;
@@ -45,7 +51,7 @@ export class DelayedSocketForwarder {
     this.#lane = lane;
     source.on('data', (chunk: Buffer) => {
       this.#pending.push(chunk);
-      this.#dueMs.push(gate.drawDeliveryTimeMs());
+      this.#addDueTimes();
       this.#pendingBytes += chunk.length;
       if (!gate.isOpen) gate.addToCounter('heldBytes', chunk.length);
       // Apply back-pressure, so that the kernel's buffers fill up as in a real partition.
@@ -54,7 +60,7 @@ export class DelayedSocketForwarder {
     });
     source.on('end', () => {
       this.#sourceHasEnded = true;
-      this.#endDueMs = gate.drawDeliveryTimeMs();
+      this.#addDueTimes();
       this.forwardDueData();
     });
   }
@@ -84,10 +90,7 @@ export class DelayedSocketForwarder {
   /** Called when a delay or throttle is removed. Caps each wait at the remaining maximum delay. */
   rescheduleDelivery(): void {
     const dueMsMax = this.#gate.latestDeliveryTimeMs();
-    this.#dueMs.forEach((dueMs, i) => {
-      this.#dueMs[i] = Math.min(dueMs, dueMsMax);
-    });
-    this.#endDueMs = Math.min(this.#endDueMs, dueMsMax);
+    for (const due of this.#due) due.faultMs = Math.min(due.faultMs, dueMsMax);
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.forwardDueData();
@@ -103,7 +106,8 @@ export class DelayedSocketForwarder {
     const next = this.#pending[0];
     const isEnd = next === undefined && this.#sourceHasEnded && !this.#sinkWasEnded;
     if (next === undefined && !isEnd) return;
-    const dueMs = isEnd ? this.#endDueMs : (this.#dueMs[0] ?? 0);
+    const { baseMs = 0, faultMs = 0 } = this.#due[0] ?? {};
+    const dueMs = Math.max(baseMs, faultMs);
     if (dueMs > 0 && !this.#isDueElseSchedule(dueMs)) return;
     if (next === undefined) {
       this.#sinkWasEnded = true;
@@ -116,13 +120,18 @@ export class DelayedSocketForwarder {
     this.#isWriting = true;
     this.#pendingBytes -= packet.length;
     this.#gate.addToCounter('forwardedBytes', packet.length);
-    if (dueMs > 0) this.#gate.addToCounter('delayedBytes', packet.length);
+    if (faultMs > 0) this.#gate.addToCounter('delayedBytes', packet.length);
     sink.write(packet, (error) => {
       this.#isWriting = false;
       // An error also closes the sink, and the connection's close handler deals with it.
       if (!error) this.forwardDueData();
     });
     if (!this.#isFull && this.#source.isPaused()) this.#source.resume();
+  }
+
+  #addDueTimes(): void {
+    const gate = this.#gate;
+    this.#due.push({ baseMs: gate.baseDeliveryTimeMs(), faultMs: gate.drawDeliveryTimeMs() });
   }
 
   /** Dequeues as much of the next chunk as the bandwidth allows, or nothing on a busy link. */
@@ -141,7 +150,7 @@ export class DelayedSocketForwarder {
     this.#hasQueued = false;
     if (isEntireChunk) {
       this.#pending.shift();
-      this.#dueMs.shift();
+      this.#due.shift();
     } else {
       this.#pending[0] = next.subarray(PACKET_BYTES);
     }

@@ -14,15 +14,16 @@ import { HOST, type LinkSpec } from './protocol.ts';
  * resets any stream that would have a gap.
  *
  * A slow link delays each chunk, FIN and RST from its arrival, but connects immediately. A
- * throttled link queues excess data.
+ * throttled link queues excess data. A round-trip time is a permanent delay, to which faults add.
  */
 export class LinkProxy implements AsyncDisposable {
   readonly #server: Server;
   readonly #connections = new Set<LinkConnection>();
-  readonly #gate = new LinkFaultState();
+  readonly #gate: LinkFaultState;
   readonly #target: LinkTarget;
 
-  private constructor(target: LinkTarget) {
+  private constructor(target: LinkTarget, roundTripNs: number) {
+    this.#gate = new LinkFaultState(roundTripNs / 2);
     this.#target = target;
     this.#server = createServer({ allowHalfOpen: true }, (down) => this.acceptConnection(down));
   }
@@ -30,7 +31,7 @@ export class LinkProxy implements AsyncDisposable {
   /** @throws the system error, with `code` and `port`, when listening fails */
   static async listen(spec: Omit<LinkSpec, 'from' | 'to'>): Promise<LinkProxy> {
     const { targetHost: host = HOST, targetPort: port } = spec;
-    const proxy = new LinkProxy({ host, port });
+    const proxy = new LinkProxy({ host, port }, spec.roundTripNs ?? 0);
     proxy.#server.listen({ host: HOST, port: spec.port });
     await once(proxy.#server, 'listening');
     return proxy;

@@ -25,11 +25,13 @@ import { hasListener, listNodeListeners } from './port-owner.ts';
 import { advertisedPeerHost, type PortLayout, portInUseError } from './ports.ts';
 import { type SocksProxySpec, HOST, type LinkFault, type NodeProcessEvent } from './protocol.ts';
 import { SupervisorClient, SupervisorFailure } from './supervisor-client.ts';
+import { findRoundTripNs, type RoundTrips } from '../../contracts/round-trips.ts';
 
 export interface LocalClusterSetup extends NodeLaunchSpecs {
   readonly layout: PortLayout;
   /** The nodes that are not initial members. By default there are none. */
   readonly spares?: readonly NodeId[];
+  readonly roundTrips?: RoundTrips | undefined;
   readonly logDir: string;
   readonly removeOnExit: readonly string[];
   /** The port reservation, which is released after all nodes have exited. */
@@ -145,7 +147,8 @@ export class LocalCluster implements Cluster {
     const links = options.layout.links.map((link) => {
       const { clientPort, peerPort } = cluster.#portsOf(link.to);
       const isOfClient = options.specs.get(link.from)?.clientOf?.includes(link.to) === true;
-      return { ...link, targetPort: isOfClient ? clientPort : peerPort };
+      const roundTripNs = findRoundTripNs(options.roundTrips, link);
+      return { ...link, roundTripNs, targetPort: isOfClient ? clientPort : peerPort };
     });
     try {
       await supervisor.request({ type: 'open', links, dialer: buildDialerSpec(options.layout) });

@@ -15,6 +15,8 @@ export interface LinkSpec extends Link {
   readonly targetPort: number;
   /** The host of `to`. The default is this machine. */
   readonly targetHost?: string;
+  /** The round-trip time without faults. Each direction gets half of it. The default is 0. */
+  readonly roundTripNs?: number;
 }
 
 /** The configuration of the shared SOCKS proxy (see `LinkSocksProxy`). */

@@ -887,6 +887,18 @@ export const ERROR_TEXTS: ErrorTexts = {
     "a history for invariants is not in Gong's own format",
     'pass a run directory, or convert the history with gong convert',
   ],
+  E985: [
+    'the value of --rtt or its file of regions is invalid',
+    'pass a duration such as 40ms, or correct the file; see docs/guides/round-trips.md',
+  ],
+  E986: [
+    'Gong cannot add round-trip times to this cluster or target, or no link would have one',
+    'use a local cluster with several nodes, or remove --rtt',
+  ],
+  E987: [
+    'no data crossed a link that --rtt delays',
+    'send all traffic between nodes to the addresses in peers, or remove --rtt',
+  ],
   E980: ['Gong cannot start nodes on Windows', 'run Gong in WSL 2'],
   E970: ['this machine cannot trace nodes, which clock faults need', 'run gong doctor'],
 };

@@ -184,6 +184,7 @@ class Hunt {
       target: space.base.target.name,
       plantedBug: defect ?? null,
       set: this.#request.options.set ?? [],
+      ...(space.base.roundTrips && { rtt: space.base.roundTrips.description }),
       searchNs,
       trials: this.#counts,
       trialLog: this.#trialLog,

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { formatDuration } from '../../lib/duration.ts';
 import { EXIT, worstExit } from '../../lib/exit-codes.ts';
-import { formatSettings } from '../../report/command-line.ts';
+import { formatRoundTrips, formatSettings } from '../../report/command-line.ts';
 import { escapedHtml, type SafeHtml } from '../../report/html/html.ts';
 import {
   formatUtcMinute,
@@ -61,7 +61,7 @@ export async function renderStoredHuntPage(directory: string): Promise<string> {
     summary: `${describeTrialCounts(result.trials)} in ${formatSeconds(result.searchNs)}; exit ${exit}, ${result.meaning}.`,
     facts: [
       plantedBug === null ? undefined : describePlantedBug(plantedBug),
-      `Started ${formatUtcMinute(startedAt)} UTC with seed ${seed}${formatSettings(result.set)}${failover}.`,
+      `Started ${formatUtcMinute(startedAt)} UTC with seed ${seed}${formatSettings(result.set)}${formatRoundTrips(result)}${failover}.`,
     ],
     sections: [
       {

@@ -118,6 +118,8 @@ export interface HuntResult extends OverallOutcome {
   readonly plantedBug: string | null;
   /** The values of `--set`. Absent in older results. */
   readonly set?: readonly string[];
+  /** The round-trip times between the nodes, in words. Present only with `--rtt`. */
+  readonly rtt?: string;
   /** The duration of the search, without shrinking. */
   readonly searchNs: number;
   readonly trials: TrialCounts;

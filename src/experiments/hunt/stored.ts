@@ -20,6 +20,7 @@ const STORED_HUNT_SCHEMA = z.looseObject({
   findings: z.array(z.looseObject({ name: z.string(), directory: z.string() })),
   // Older results lack these fields.
   set: z.array(z.string()).optional(),
+  rtt: z.string().optional(),
   reasons: z.array(z.unknown()).default([]),
   excused: z.array(z.unknown()).default([]),
   trialLog: z.array(z.looseObject({ load: z.string(), exit: z.int() })),

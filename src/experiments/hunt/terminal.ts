@@ -31,6 +31,7 @@ import { describeOmittedWorkloads, listUndrawnFaults } from './untested.ts';
 import { countInjectedFaults } from './coverage.ts';
 import { LARGE_SHARE_SETTING } from '../../contracts/workload.ts';
 import { takesStrings } from '../../targets/large-values/sender.ts';
+import { describeRoundTrips } from '../run/round-trips.ts';
 
 const PROGRESS_BAR_COLUMNS = 24;
 const REDRAW_INTERVAL_MS = 1_000;
@@ -77,6 +78,7 @@ export function describeHuntPlan(
     `gong hunt  seed ${seed}`,
     ...(defect === undefined ? [] : [`  ${describePlantedBug(defect.name)}`]),
     `  cluster   ${sizes} ${target.name} ${sizes === '1' ? 'node' : 'nodes'}`,
+    ...describeRoundTrips(space.base),
     `  budget    ${formatDuration(budgetNs)}, ${jobs.min === jobs.max ? '' : `${jobs.min} to `}${plural(jobs.max, 'trial')} at a time`,
     `  workloads ${listDistinct(choices.map(({ config }) => config.workload.name))}`,
     `  reads     ${listDistinct(choices.map(({ config }) => config.readMode))}`,

@@ -9,6 +9,7 @@ import type { DrawnRounds } from './rounds.ts';
 import type { WorkloadMix } from './workload-rotation.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 import type { Workload } from '../../contracts/workload.ts';
+import { findLongestRoundTripNs } from '../../contracts/round-trips.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
@@ -17,6 +18,8 @@ const READ_SHARES = [0.2, 0.5, 0.9];
 /** At a lower rate for each workload, the highest read share would leave too few writes. */
 const READ_HEAVY_RATE_MIN = 200;
 const OPTIONAL_SETTINGS_PROBABILITY = 0.45;
+/** An election timeout should span ten round trips, and its randomization may double it. */
+const ELECTION_ROUND_TRIPS_MIN = 20;
 
 /** Remembers the optional settings that each workload has had, so that it has all of them within two turns. */
 export class SettingTurns {
@@ -41,10 +44,21 @@ export class SettingTurns {
 export function findCommonSettings(base: RunConfig): Settings {
   const { target, clusterKind } = base;
   if (!clusterKind.startsNodes) return {};
-  return {
-    ...withoutUserSettings(base, target.huntSettings?.always),
-    ...findShortLogSettings(base),
-  };
+  const always = withoutUserSettings(base, target.huntSettings?.always);
+  return { ...(suitsRoundTrips(base, always) && always), ...findShortLogSettings(base) };
+}
+
+/** An election timeout that the hunt has shortened too much would stall a correct store. */
+function suitsRoundTrips(
+  { target, explicitSettings, roundTrips }: RunConfig,
+  group: Settings,
+): boolean {
+  if (roundTrips === undefined) return true;
+  const timeoutNs = (added: Settings): number =>
+    target.electionTimeoutNsMax?.(target.resolveSettings({ ...added, ...explicitSettings })) ??
+    Infinity;
+  const neededNs = ELECTION_ROUND_TRIPS_MIN * findLongestRoundTripNs(roundTrips);
+  return timeoutNs(group) >= Math.min(neededNs, timeoutNs({}));
 }
 
 /** Returns `SnapshotTraits.retainedWrites` under the settings of a hunt. */

@@ -45,7 +45,7 @@ export function readMaelstromFlags(flags: RunFlags): MaelstromOptions | undefine
       code: 'GONG-E614',
       what: '--latency, --latency-dist and --log-stderr need --bin',
       why: 'these options apply to Maelstrom nodes, whose messages Gong routes',
-      fix: 'remove the option; --nemesis slow delays the links of other stores',
+      fix: 'remove the option; for other stores, --rtt 40ms sets the round-trip time between nodes',
     });
   }
   const others = [

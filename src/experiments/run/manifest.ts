@@ -58,6 +58,7 @@ export async function buildManifest(config: RunConfig, run: ManifestInputs): Pro
     ...(config.defect === undefined ? undefined : { plantedBug: config.defect.name }),
     cluster: config.clusterKind.name,
     nodes: config.nodes,
+    ...(config.roundTrips && { rtt: config.roundTrips.description }),
     workload: formatWorkloadNames(config),
     ...(config.workloads === undefined
       ? describeCheck(config)

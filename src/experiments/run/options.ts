@@ -67,8 +67,13 @@ import { needsOf } from '../../analysis/checks/table.ts';
 import { warnOfIrreversibleFaults } from './footprint.ts';
 import { nameNodes } from '../../clusters/launch-request.ts';
 import { countReadNodes, planLagMeasurement, whyNoStalenessMetric } from './lag-measurement.ts';
+import { findLongestRoundTripNs, type RoundTrips } from '../../contracts/round-trips.ts';
+import { readRoundTrips, warnOfShortTimeouts } from './round-trips.ts';
 
 export type { RunFlags };
+
+/** A replica may need this many round trips to reconnect and catch up after a heal. */
+const RECONNECT_ROUND_TRIPS = 10;
 
 /** The validated configuration of a run, including its fault plan. */
 export interface RunConfig extends SystemUnderTest {
@@ -85,6 +90,8 @@ export interface RunConfig extends SystemUnderTest {
   readonly basePort: number | undefined;
   /** If true, local nodes connect directly, without the proxies that network faults need. */
   readonly hasDirectLinks?: boolean;
+  /** Undefined without `--rtt`. */
+  readonly roundTrips?: RoundTrips | undefined;
   /** `RunOptions` documents this field and the next. */
   readonly linesWaitMs?: number;
   readonly isMeasuring?: () => boolean;
@@ -159,6 +166,7 @@ export async function readRunConfig(
   const durationNs = parseDurationFlag('--duration', flags.duration);
   const seed = flags.seed ?? randomSeed();
   const spares = countSpareNodes(flags, system);
+  const roundTrips = readRoundTrips(flags, system, spares);
   const plan = buildFaultPlan(flags, { ...system, spares, seed, durationNs });
   requireKnownRoles(system, plan);
   requireCompatibleDefect(system, plan.length > 0);
@@ -178,22 +186,30 @@ export async function readRunConfig(
       documentedAnomalies(system.promise, workload).weaknesses.length > 0);
   const { hasWeakReads } = documentedAnomalies(system.promise, workload);
   const lag = planLagMeasurement(flags, { ...system, workload, thresholds, hasWeakReads });
+  const operationNs = parseOperationTimeout(flags.operationTimeout);
   return {
     ...system,
     uncaughtError: () => system.uncaughtError() ?? custom?.code.uncaughtError,
-    settingWarnings: [...system.settingWarnings, ...warnOfIrreversibleFaults(system, plan)],
+    settingWarnings: [
+      ...system.settingWarnings,
+      ...warnOfIrreversibleFaults(system, plan),
+      ...warnOfShortTimeouts(roundTrips, system, operationNs),
+    ],
     workload,
     model: selectModel(workload, system.promise),
     durationNs,
     load: { ...load, ...lag.load },
     spares,
+    roundTrips,
     readFrom: requireOneOf('--read-from', flags.readFrom, READ_ROUTING_MODES),
     hasWeakReads,
     limits: {
-      operationNs: parseOperationTimeout(flags.operationTimeout),
+      operationNs,
       ...startupTimeouts(system),
       // A target that admits stale reads gets more time to converge.
-      ...(hasWeakReads && { convergeNs: 3 * SECOND }),
+      ...(hasWeakReads && {
+        convergeNs: 3 * SECOND + RECONNECT_ROUND_TRIPS * findLongestRoundTripNs(roundTrips),
+      }),
       ...lag.limits,
       // These workloads read every key at the end, and a longer run has more keys.
       ...((needsOf(workload).spansKeys ?? needsOf(workload).hasInvariants) && {
@@ -292,9 +308,9 @@ async function readAuditFlags(
 
 const MEASURING_LINES_WAIT_MS = 5000;
 
-/** Removes Gong's own influence from a run without faults: link proxies and frequent file writes. */
+/** Removes Gong's own influence from a run without faults: needless proxies and frequent file writes. */
 export function tuneForMeasurement(config: RunConfig): RunConfig {
-  const hasDirectLinks = config.target.needsLinkProxies !== true;
+  const hasDirectLinks = config.target.needsLinkProxies !== true && config.roundTrips === undefined;
   // Compared runs must draw the same operations, whatever their lag.
   const { outlivesLag, ...load } = config.load;
   const ofKeys = outlivesLag === 'steady' && { load };

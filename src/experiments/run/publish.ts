@@ -32,6 +32,7 @@ export async function publishRun(
   const [{ seed, nodes, target }, { expectations, notes = [] }] = [config, facts.outcome];
   const plantedBug = config.defect?.name;
   const argv = ['gong', ...args];
+  const network = config.roundTrips && { rtt: config.roundTrips.description };
   const run = {
     results: facts,
     identity: {
@@ -40,6 +41,7 @@ export async function publishRun(
       target: target.name,
       ...(program && { program }),
       ...(plantedBug && { plantedBug }),
+      ...network,
     },
     thresholds: config.thresholds,
     promise: config.workloads ? undefined : describeDocumentedAnomalies(config),
@@ -79,6 +81,7 @@ export async function publishRun(
   const json = buildRunJson(reportedFacts, {
     directory: paths.root,
     ...identity,
+    ...network,
     ...(footprint && { footprint }),
   });
   sendResult(control, json);

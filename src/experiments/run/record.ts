@@ -33,6 +33,7 @@ import { describeFaults, describeServerSettings } from './text.ts';
 import { allowPartitionsOfTwoNodes } from './usable-faults.ts';
 import type { RunProgressDisplay, RunStage } from './view.ts';
 import { formatDuration } from '../../lib/duration.ts';
+import { findUnusedRoundTrips } from './round-trips.ts';
 
 /** Extension points for acceptance scenarios and for commands that perform several runs. */
 export interface RunHooks {
@@ -304,6 +305,10 @@ async function executeOnCluster(
         if (stage === 'heal') watch?.end();
         if (cluster !== undefined && !control.signal.aborted) {
           await recordVersions(stage, { manifest: paths.manifest, target, cluster, versions });
+          if (stage === 'final-reads') {
+            const unused = await findUnusedRoundTrips(config.roundTrips, cluster);
+            if (unused !== undefined) run.errors.push(unused);
+          }
           if (stage === 'down' && readsSettingsAfterStart(config)) {
             const changed = await findChangedSettings(run.config, cluster, control.signal);
             if (changed !== undefined) run.errors.push(changed);

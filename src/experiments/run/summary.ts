@@ -46,7 +46,7 @@ export interface FinishedRun {
   readonly results: RunResults;
   /** Undefined if the manifest of a stored run cannot be read. */
   readonly identity:
-    | Pick<Manifest, 'argv' | 'seed' | 'target' | 'program' | 'plantedBug'>
+    | Pick<Manifest, 'argv' | 'seed' | 'target' | 'program' | 'plantedBug' | 'rtt'>
     | undefined;
   readonly thresholds: readonly unknown[];
   /** The guarantee that the target documents, if it is weaker than linearizability. */
@@ -77,6 +77,7 @@ export function describeRunInFull({ results, identity, thresholds, promise }: Fi
     identity?.plantedBug === undefined ? '' : `${describePlantedBug(identity.plantedBug)}\n`,
     describeMeasurements(results),
     identity === undefined ? '' : `tested  ${formatProgram(identity)}\n`,
+    identity?.rtt === undefined ? '' : `rtt     ${identity.rtt}\n`,
     describeThresholds(thresholds, results),
     verdict === undefined ? '' : explainVerdict(verdict),
     verdict === undefined || promise === undefined ? '' : `  ${promise}\n`,
@@ -106,6 +107,7 @@ function formatRunSummary(run: FinishedRun, ending: RunEnding, stream: OutputStr
   const lines = [
     ...withPriority(0, plantedBug === undefined ? [] : [describePlantedBug(plantedBug)]),
     ...withPriority(5, identity === undefined ? [] : labelLines('tested', formatProgram(identity))),
+    ...withPriority(5, identity?.rtt === undefined ? [] : labelLines('rtt', identity.rtt)),
     ...withPriority(
       0,
       results.workloads

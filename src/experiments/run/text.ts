@@ -12,6 +12,7 @@ import { plural } from '../../lib/text.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { describeAuditOmission } from '../../report/text/audit.ts';
 import { formatTable } from '../../report/text/table.ts';
+import { describeRoundTrips } from './round-trips.ts';
 
 /** A longer fault list is summarized, so that the plan fits on one screen. */
 const LISTED_FAULTS_MAX = 20;
@@ -26,6 +27,7 @@ export function describePlan(config: RunConfig, isDryRun: boolean, diskForecast?
   return [
     `gong run  seed ${config.seed}`,
     `  cluster   ${describeCluster(config)}`,
+    ...describeRoundTrips(config),
     ...(isDryRun ? describeCommands(config) : []),
     ...describeUpgradePath(config),
     ...(workloads?.flatMap((one) => [

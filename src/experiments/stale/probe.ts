@@ -79,6 +79,7 @@ export async function runProbe(
     directory,
     ...buildStalenessJson(staleness),
     thresholds,
+    ...(record.manifest?.rtt !== undefined && { rtt: record.manifest.rtt }),
     remarks: record.outcome?.notes ?? [],
     ...outcome,
   };

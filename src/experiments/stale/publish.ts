@@ -124,6 +124,7 @@ export async function saveStaleness(
       ...(manifest && { store: describeStore(manifest) }),
       notes: [
         ...(plantedBug === undefined ? [] : [describePlantedBug(plantedBug)]),
+        ...(manifest?.rtt === undefined ? [] : [`Round-trip times: ${manifest.rtt}`]),
         ...notes,
         ...thresholds.map((result) => `Threshold ${describeThreshold(result)}`),
       ],

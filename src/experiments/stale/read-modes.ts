@@ -81,6 +81,7 @@ export async function compareReadModes(
   const histories: MeasuredHistory[] = [];
   const runs: RunOutcome[] = [];
   const caveats: string[] = [];
+  let rtt: string | undefined;
   const programs = new Set<string>();
   const location = {
     resultsDir: flags.resultsDir,
@@ -118,6 +119,7 @@ export async function compareReadModes(
     const summary = record && (await summarizeRun(record, { honorsPromise: true, exit }));
     runs.push({ subject, directory, exit, why, ...summary });
     if (record?.manifest !== undefined) programs.add(formatProgram(record.manifest));
+    rtt ??= record?.manifest?.rtt;
     if (flags.html === false) continue;
     // Saving the report tries again, and prints the error.
     folder ??= await createUniqueDirectory(location).catch(() => undefined);
@@ -127,8 +129,16 @@ export async function compareReadModes(
   const outcome = decideOutcome(runs, listInterruptFailures(interruptExit(control.signal)));
   const comparison = buildReadModeTable(results);
   const tested = Array.from(programs, (program) => `tested ${program}`);
+  if (rtt !== undefined) tested.push(`rtt ${rtt}`);
   const lines = [...formatTable(comparison), ...caveats, ...tested];
-  const json = { schema: 1, seed, ...outcome, programs: [...programs], readModes: results };
+  const json = {
+    schema: 1,
+    seed,
+    ...outcome,
+    programs: [...programs],
+    ...(rtt && { rtt }),
+    readModes: results,
+  };
   sendResult(control, json, wrapped(`${lines.join('\n')}\n${outcomeText(outcome)}`));
   if (flags.html !== false) {
     const shares = comparison.slice(1).map(([mode, share]) => `${mode} ${share}`);

@@ -5,6 +5,8 @@ import type { VictimOperationCounts } from '../../contracts/fault-record.ts';
 import type { ReachabilityPredicate } from './open-paths.ts';
 import type { StartedOperation } from '../interpreter/ports.ts';
 import type { FinishedOperation } from '../recorder.ts';
+import type { RoundTrips } from '../../contracts/round-trips.ts';
+import { type BaseLatency, BaseLatencyTracker } from './base-latency.ts';
 
 /** An operation is delayed if it waited this long in a fault, or a quarter of a shorter fault. */
 const DELAYED_OPERATION_NS_MIN = 250 * MILLISECOND;
@@ -50,6 +52,7 @@ interface FaultWithCounts {
   readonly victims: ReadonlySet<string>;
   readonly reaches: ReachabilityPredicate;
   readonly delayNs: number;
+  readonly baseLatency: BaseLatency | undefined;
   readonly startedNs: number;
   healedNs: number;
   /** The time by which this fault and all earlier ones had healed. */
@@ -73,6 +76,11 @@ export class VictimOperationCounter {
   readonly #faults: FaultWithCounts[] = [];
   /** The operations in flight, at most one per client. */
   readonly #inFlight = new Set<StartedOperation>();
+  readonly #baseLatency: BaseLatencyTracker | undefined;
+
+  constructor(roundTrips?: RoundTrips) {
+    this.#baseLatency = BaseLatencyTracker.create(roundTrips);
+  }
 
   faultStarted(fault: number, { victims, startedNs, reaches, delayNs }: StartedFault): void {
     const hit = new Set<string>(victims);
@@ -81,6 +89,7 @@ export class VictimOperationCounter {
       victims: hit,
       reaches: reaches ?? ((_, to) => hit.has(to)),
       delayNs: delayNs ?? Infinity,
+      baseLatency: this.#baseLatency?.snapshot(),
       startedNs,
       healedNs: Infinity,
       healedUpToNs: Infinity,
@@ -112,6 +121,8 @@ export class VictimOperationCounter {
   }
 
   record(operation: FinishedOperation, isAcknowledgedWrite = false): void {
+    if (operation.invokedNs >= (this.#faults.at(-1)?.healedUpToNs ?? 0))
+      this.#baseLatency?.record(operation);
     for (let i = this.#faults.length - 1; i >= 0; i--) {
       const counted = this.#faults[i];
       // All earlier faults had healed, too, before this operation was sent.
@@ -181,7 +192,7 @@ function countOperation(
   if (isWriteInside) counted.counts.written++;
   if (invokedNs >= counted.startedNs) countSentOperation(counted, operation);
   if (wasDelayedByFault(counted, operation)) counted.counts.delayed++;
-  if (timeInFlightUnderFaultNs(counted, operation) >= counted.delayNs) counted.counts.slowed++;
+  if (waitUnderFaultNs(counted, operation) >= counted.delayNs) counted.counts.slowed++;
 }
 
 function countSentOperation(
@@ -208,22 +219,24 @@ function wasDelayedByFault(counted: FaultWithCounts, operation: FinishedOperatio
   if (isAnsweredInside || isCountedAlready) return false;
   // If the victims still acknowledge writes, a shorter wait is probably a slow response at the heal.
   return counted.counts.written > 0
-    ? timeInFlightUnderFaultNs(counted, operation) >= (healedNs - startedNs) / 2
+    ? waitUnderFaultNs(counted, operation) >= (healedNs - startedNs) / 2
     : hasWaitedLong(counted, operation);
 }
 
 function hasWaitedLong(counted: FaultWithCounts, operation: FinishedOperation): boolean {
   const { startedNs, healedNs } = counted;
   return (
-    timeInFlightUnderFaultNs(counted, operation) >=
+    waitUnderFaultNs(counted, operation) >=
     Math.min(DELAYED_OPERATION_NS_MIN, (healedNs - startedNs) / 4)
   );
 }
 
-/** Returns how long an operation was in flight while the fault was active. */
-function timeInFlightUnderFaultNs(
-  { startedNs, healedNs }: FaultWithCounts,
+/** Returns how long an operation was in flight during the fault, at most its excess over the base latency. */
+function waitUnderFaultNs(
+  { startedNs, healedNs, baseLatency }: FaultWithCounts,
   operation: FinishedOperation,
 ): number {
-  return Math.min(operation.completedNs, healedNs) - Math.max(operation.invokedNs, startedNs);
+  const { invokedNs, completedNs } = operation;
+  const overlapNs = Math.min(completedNs, healedNs) - Math.max(invokedNs, startedNs);
+  return Math.min(overlapNs, completedNs - invokedNs - (baseLatency?.(operation) ?? 0));
 }

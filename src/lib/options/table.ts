@@ -242,6 +242,12 @@ export const RUN_OPTIONS = {
     startsNodes: true,
     help: 'number of nodes (default: 5 unless the target has its own default; required to start the nodes of a target file); with --bin, also a list of names',
   },
+  rtt: {
+    value: '<time|file>',
+    affects: 'setup',
+    startsNodes: true,
+    help: 'round-trip time between the nodes of a local cluster, such as 40ms, or a .json file with regions and the times between them',
+  },
   workload: {
     value: '<name>',
     affects: 'load',

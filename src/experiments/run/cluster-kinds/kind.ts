@@ -8,6 +8,7 @@ import type { StorageModel } from '../../../contracts/storage.ts';
 import type { ConsistencyPromise, Target } from '../../../contracts/target.ts';
 import type { Manifest } from '../../../results/manifest.ts';
 import type { RunPaths } from '../../../results/paths.ts';
+import type { RoundTrips } from '../../../contracts/round-trips.ts';
 
 /** The properties of a cluster kind that are known without the options of a run. */
 export interface ClusterKindSummary {
@@ -35,6 +36,8 @@ export interface ClusterKind extends ClusterKindSummary {
   readonly awaitedSettings?: Readonly<Record<string, string>> | undefined;
   /** True if all nodes have one address, so that each needs its own ports. */
   readonly sharesAddress?: boolean;
+  /** True if `launch` applies `LaunchConfig.roundTrips`. Other kinds refuse `--rtt`. */
+  readonly hasRoundTrips?: boolean;
   /** True if runs in different processes cannot collide on a fixed port or path of the store. */
   readonly isolatesRuns?: boolean;
   /** True if a process can have only one such cluster at a time. */
@@ -97,6 +100,7 @@ export interface LaunchConfig {
   readonly spares: number;
   readonly basePort: number | undefined;
   readonly hasDirectLinks?: boolean;
+  readonly roundTrips?: RoundTrips | undefined;
   readonly seed: string;
   readonly plan: readonly PlannedFault[];
   readonly storageModel: StorageModel;

@@ -42,6 +42,7 @@ export const LOCAL_CLUSTER_KIND: ClusterKind = {
   startsNodes: true,
   runsLocalPrograms: true,
   sharesAddress: true,
+  hasRoundTrips: true,
   describe: (nodes, { hasDirectLinks }) =>
     `${nodes} on this machine${hasDirectLinks === true ? '' : ', with proxied links'}`,
   launch: (context) => launchProcesses(context, isStorageFault, launchLocalCluster),
@@ -56,6 +57,7 @@ export function adaptKindToTarget(kind: ClusterKind, target: Target): ClusterKin
   );
   return {
     ...kind,
+    hasRoundTrips: false,
     capabilities: kind.capabilities.difference(NETWORK_CAPABILITIES),
     unsupportedFaults: new Map(networkFaults.map((one) => [one.kind, why])),
     unsupportedFaultFix: 'pass --cluster netns',
@@ -94,6 +96,7 @@ export async function launchProcesses(
     settings: config.settings,
     versions: config.versions,
     hasDirectLinks: config.hasDirectLinks,
+    roundTrips: config.roundTrips,
     clusterId: `gong-${seed}-${path.basename(directory).slice(-6).toLowerCase()}`,
     basePort: config.basePort,
     removeOnExit: [directory],

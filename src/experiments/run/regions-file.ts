@@ -1,0 +1,105 @@
+import { z } from 'zod';
+import type { NodeId } from '../../contracts/names.ts';
+import { MILLISECOND, parseDuration, SECOND } from '../../lib/duration.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { errorMessage } from '../../lib/text.ts';
+import { readTextFile } from '../../results/text-file.ts';
+
+export const ROUND_TRIP_FORM = 'a duration with a unit, either 0ms or from 1ms to 10s';
+
+const REGION_NAME = z
+  .string()
+  .regex(/^[^\p{C}\p{Zl}\p{Zp}]{1,60}$/u, 'expected a name of 1 to 60 printable characters');
+const FILE_SCHEMA = z.strictObject({
+  regions: z.array(REGION_NAME).min(1),
+  rtt: z.record(z.string(), z.record(z.string(), z.unknown())),
+  nodes: z.record(z.string(), z.string()).default({}),
+});
+
+export interface Regions {
+  readonly names: readonly string[];
+  /** The regions of the nodes that the file places itself. */
+  readonly placedNodes: ReadonlyMap<string, string>;
+  readonly roundTripNs: (a: string, b: string) => number;
+}
+
+/** Returns undefined unless the text is `ROUND_TRIP_FORM`. Timers cannot produce shorter times. */
+export function parseRoundTrip(text: string): number | undefined {
+  const ns = parseDuration(text) ?? NaN;
+  return ns === 0 || (ns >= MILLISECOND && ns <= 10 * SECOND) ? ns : undefined;
+}
+
+/**
+ * Reads the file of `--rtt`. It may place more nodes than a run has, because hunts and comparisons
+ * vary the size of the cluster.
+ *
+ * @param serverNodes - the nodes whose names are not n1, n2 and so on
+ * @throws UserError (`usage`, GONG-E985)
+ */
+export function readRegionsFile(path: string, serverNodes: readonly NodeId[]): Regions {
+  try {
+    return parseRegions(JSON.parse(readTextFile(path)), serverNodes);
+  } catch (cause) {
+    throw usageError({
+      code: 'GONG-E985',
+      what: `cannot read the regions of --rtt ${path}`,
+      why: errorMessage(cause),
+      fix: 'pass a file such as {"regions": ["us", "eu"], "rtt": {"us": {"eu": "80ms"}}}; see docs/guides/round-trips.md',
+    });
+  }
+}
+
+function parseRegions(document: unknown, serverNodes: readonly string[]): Regions {
+  const { data, error } = FILE_SCHEMA.safeParse(document);
+  if (data === undefined) {
+    const [issue] = error.issues;
+    throw new Error(`${issue?.path.join('.') || 'the document'}: ${issue?.message}`);
+  }
+  const { regions: names, rtt, nodes } = data;
+  const repeated = names.find((name, i) => names.indexOf(name) < i);
+  if (repeated !== undefined) throw new Error(`regions: ${repeated} appears twice`);
+  for (const [node, region] of Object.entries(nodes)) {
+    requireRegion(names, region, `nodes.${node}`);
+    if (/^n[1-9]\d*$/.test(node) || serverNodes.includes(node)) continue;
+    const known = [...serverNodes, 'n1', 'n2'].join(', ');
+    throw new Error(`nodes.${node}: the nodes are named ${known} and so on`);
+  }
+  const times = parseTimes(names, rtt);
+  return {
+    names,
+    placedNodes: new Map(Object.entries(nodes)),
+    roundTripNs: (a, b) => times.get(pairKey(a, b)) ?? 0,
+  };
+}
+
+function parseTimes(
+  names: readonly string[],
+  rows: z.infer<typeof FILE_SCHEMA>['rtt'],
+): ReadonlyMap<string, number> {
+  const times = new Map<string, number>();
+  for (const [a, row] of Object.entries(rows)) {
+    for (const [b, text] of Object.entries(row)) {
+      const location = `rtt.${a}.${b}`;
+      for (const region of [a, b]) requireRegion(names, region, location);
+      const ns = typeof text === 'string' ? parseRoundTrip(text) : undefined;
+      if (ns === undefined) throw new Error(`${location}: expected ${ROUND_TRIP_FORM}`);
+      if ((times.get(pairKey(a, b)) ?? ns) !== ns)
+        throw new Error(`${location} differs from rtt.${b}.${a}, which is the same round trip`);
+      times.set(pairKey(a, b), ns);
+    }
+  }
+  for (const a of names) {
+    const missing = names.find((b) => a !== b && !times.has(pairKey(a, b)));
+    if (missing !== undefined) throw new Error(`rtt lacks the time between ${a} and ${missing}`);
+  }
+  return times;
+}
+
+function requireRegion(names: readonly string[], region: string, location: string): void {
+  if (!names.includes(region))
+    throw new Error(`${location}: ${region} is not one of the regions ${names.join(', ')}`);
+}
+
+function pairKey(a: string, b: string): string {
+  return [a, b].toSorted().join('\n');
+}
