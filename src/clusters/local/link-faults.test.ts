@@ -245,3 +245,36 @@ test('the lowest bandwidth limit applies, and throttled data is counted and arri
   link.proxy.removeThrottle(ONE_BYTE_PER_SECOND);
   await waitForAssertion(() => expect(to.bytes).toBe(bytes + 1));
 });
+
+test('a fault adds to the round-trip time, and only its delay is counted', async () => {
+  const link = await createTestLinkFixture(60 * MILLISECOND);
+  const { from, to } = await connectThrough(link);
+  to.socket.on('data', (chunk) => to.socket.write(chunk));
+  // A busy machine cannot break a lower bound.
+  const echoMs = async (): Promise<number> => {
+    const startMs = performance.now();
+    from.socket.write('x');
+    await new Promise((resolve) => from.socket.once('data', resolve));
+    return performance.now() - startMs;
+  };
+  const delay = { delayNs: 20 * MILLISECOND, jitterNs: 0 };
+  link.proxy.addDelay(delay);
+  expect(await echoMs()).toBeGreaterThanOrEqual(100);
+  link.proxy.removeDelay(delay);
+  expect(await echoMs()).toBeGreaterThanOrEqual(60);
+  expect(link.proxy.traffic().delayedBytes).toBe(2);
+});
+
+test('no heal delivers data or a FIN before half of the round-trip time', async () => {
+  const link = await createTestLinkFixture(3_600 * SECOND);
+  link.proxy.addDelay(SHORT_DELAY);
+  (await connectToLinkPort(link.port)).socket.write('early');
+  (await connectToLinkPort(link.port)).socket.end();
+  await waitForAssertion(() => expect(link.server.ends).toHaveLength(2));
+  await waitForInFlightData();
+  link.proxy.addCut();
+  link.proxy.removeDelay(SHORT_DELAY);
+  link.proxy.removeCut();
+  await waitForInFlightData();
+  for (const end of link.server.ends) expect([end.text, end.hasFin]).toEqual(['', false]);
+});

@@ -67,13 +67,10 @@ import { needsOf } from '../../analysis/checks/table.ts';
 import { warnOfIrreversibleFaults } from './footprint.ts';
 import { nameNodes } from '../../clusters/launch-request.ts';
 import { countReadNodes, planLagMeasurement, whyNoStalenessMetric } from './lag-measurement.ts';
-import { findLongestRoundTripNs, type RoundTrips } from '../../contracts/round-trips.ts';
-import { readRoundTrips, warnOfShortTimeouts } from './round-trips.ts';
+import type { RoundTrips } from '../../contracts/round-trips.ts';
+import { extendFinalReads, readRoundTrips, warnOfTightLimits } from './round-trips.ts';
 
 export type { RunFlags };
-
-/** A replica may need this many round trips to reconnect and catch up after a heal. */
-const RECONNECT_ROUND_TRIPS = 10;
 
 /** The validated configuration of a run, including its fault plan. */
 export interface RunConfig extends SystemUnderTest {
@@ -193,7 +190,7 @@ export async function readRunConfig(
     settingWarnings: [
       ...system.settingWarnings,
       ...warnOfIrreversibleFaults(system, plan),
-      ...warnOfShortTimeouts(roundTrips, system, operationNs),
+      ...warnOfTightLimits(roundTrips, system, { ...load, operationNs }),
     ],
     workload,
     model: selectModel(workload, system.promise),
@@ -203,20 +200,18 @@ export async function readRunConfig(
     roundTrips,
     readFrom: requireOneOf('--read-from', flags.readFrom, READ_ROUTING_MODES),
     hasWeakReads,
-    limits: {
+    limits: extendFinalReads(roundTrips, {
       operationNs,
       ...startupTimeouts(system),
       // A target that admits stale reads gets more time to converge.
-      ...(hasWeakReads && {
-        convergeNs: 3 * SECOND + RECONNECT_ROUND_TRIPS * findLongestRoundTripNs(roundTrips),
-      }),
+      ...(hasWeakReads && { convergeNs: 3 * SECOND }),
       ...lag.limits,
       // These workloads read every key at the end, and a longer run has more keys.
       ...((needsOf(workload).spansKeys ?? needsOf(workload).hasInvariants) && {
         finalReadsNs: 30 * SECOND + durationNs / 2 + (workload.finalReadPatienceNs ?? 0),
       }),
       ...readConvergenceLimits(flags, system, durationNs),
-    },
+    }),
     extendsSparseLoad: bin !== undefined && load.ratePerSecond !== undefined,
     basePort:
       flags.basePort === undefined

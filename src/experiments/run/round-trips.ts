@@ -9,14 +9,20 @@ import {
 } from '../../contracts/round-trips.ts';
 import { listServerNodes } from '../../contracts/servers.ts';
 import { defined } from '../../lib/assert.ts';
-import { formatDuration, MILLISECOND } from '../../lib/duration.ts';
+import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { RunFlags } from '../../lib/options/values.ts';
 import { parseRoundTrip, readRegionsFile, type Regions, ROUND_TRIP_FORM } from './regions-file.ts';
 import type { SystemUnderTest } from './system.ts';
+import type { ClientLoadSettings } from '../../harness/controlled-load.ts';
+import { DEFAULT_RUN_TIMEOUTS, type RunTimeouts } from '../../harness/run-options.ts';
 
 /** A forwarded request takes two round trips, and so does an election. A timeout needs a margin. */
 const TIMEOUT_ROUND_TRIPS_MIN = 4;
+/** A replica may need this many round trips to reconnect and catch up after a heal. */
+const CATCH_UP_ROUND_TRIPS = 10;
+/** Some final reads are sequential, such as those that drain a queue. */
+const FINAL_READ_ROUND_TRIPS = 200;
 
 /**
  * Returns undefined without `--rtt`.
@@ -59,7 +65,7 @@ export function readRoundTrips(
   const isAlone = roundTrips.links.length === 0;
   throw refuse(
     isAlone ? 'one node' : 'these nodes',
-    `no link between nodes would have a delay, and Gong does not delay its clients`,
+    'no link between nodes would have a delay, and Gong does not delay its clients',
     isAlone
       ? 'pass --nodes 3, or remove --rtt'
       : 'place the nodes in regions with a time between them',
@@ -125,11 +131,30 @@ export function describeRoundTrips(config: {
   return config.roundTrips === undefined ? [] : [`  rtt       ${config.roundTrips.description}`];
 }
 
-/** Returns a warning for each timeout that may expire without any fault. */
-export function warnOfShortTimeouts(
+/** Adds the time that the final reads spend on the links. */
+export function extendFinalReads(
+  roundTrips: RoundTrips | undefined,
+  limits: Partial<RunTimeouts>,
+): Partial<RunTimeouts> {
+  if (roundTrips === undefined) return limits;
+  const longestNs = findLongestRoundTripNs(roundTrips);
+  const { convergeNs, finalReadsNs } = { ...DEFAULT_RUN_TIMEOUTS, ...limits };
+  return {
+    ...limits,
+    convergeNs: convergeNs + CATCH_UP_ROUND_TRIPS * longestNs,
+    finalReadsNs: finalReadsNs + FINAL_READ_ROUND_TRIPS * longestNs,
+  };
+}
+
+/** Returns a warning for each limit that the round trips may exhaust without any fault. */
+export function warnOfTightLimits(
   roundTrips: RoundTrips | undefined,
   { target, settings }: SystemUnderTest,
-  operationNs: number,
+  {
+    operationNs,
+    concurrency,
+    ratePerSecond = 0,
+  }: ClientLoadSettings & Pick<RunTimeouts, 'operationNs'>,
 ): readonly string[] {
   if (roundTrips === undefined) return [];
   const longestNs = findLongestRoundTripNs(roundTrips);
@@ -138,12 +163,15 @@ export function warnOfShortTimeouts(
     ['the operation timeout', operationNs, 'operations may time out without a fault'],
     ['the longest election timeout', electionNs, 'elections may fail'],
   ] as const;
+  const inFlight = Math.ceil((ratePerSecond * 2 * longestNs) / SECOND);
+  const ofClients = `${concurrency} clients may not sustain ${ratePerSecond}/s with round trips of ${formatTime(longestNs)}: pass --concurrency ${inFlight} or more`;
   return timeouts
     .filter(([, ns]) => ns < TIMEOUT_ROUND_TRIPS_MIN * longestNs)
     .map(
       ([name, ns, effect]) =>
         `${name} of ${formatDuration(ns)} is less than ${TIMEOUT_ROUND_TRIPS_MIN} round trips of ${formatTime(longestNs)}, so ${effect}`,
-    );
+    )
+    .concat(concurrency < inFlight ? [ofClients] : []);
 }
 
 /**

@@ -171,3 +171,33 @@ test('the interim counts treat an operation in flight as if the fault healed now
   });
   expect(windows.counts(0).victims).toMatchObject({ ok: 0, delayed: 0, slowed: 0 });
 });
+
+test.each([
+  { earlierMs: [400, 400, 3_000], tookMs: 420, slowed: 0, delayed: 0 },
+  { earlierMs: [400, 400, 3_000], tookMs: 520, slowed: 1, delayed: 0 },
+  { earlierMs: [400, 400, 3_000], tookMs: 700, slowed: 1, delayed: 1 },
+  { earlierMs: [], tookMs: 280, slowed: 0, delayed: 0 },
+])(
+  'with round-trip times, only the excess latency is evidence: %j',
+  ({ earlierMs, tookMs, ...expected }) => {
+    const node = nodeId('n1');
+    const links = [{ from: node, to: nodeId('n2'), roundTripNs: 200 * MILLISECOND }];
+    const counter = new VictimOperationCounter({ links, description: '' });
+    const record = (endMs: number, lengthMs: number): void => {
+      const [invokedNs, completedNs] = [(endMs - lengthMs) * MILLISECOND, endMs * MILLISECOND];
+      const times = { intendedNs: invokedNs, invokedNs, completedNs };
+      counter.record({
+        process: 0,
+        node,
+        invocation: { f: 'read', value: null },
+        ...times,
+        completion: ok('n1'),
+      });
+    };
+    for (const ms of earlierMs) record(4_000, ms);
+    counter.faultStarted(0, { victims: [node], startedNs: 5e9, delayNs: 100 * MILLISECOND });
+    counter.faultHealed(0, 7e9);
+    record(7_010, tookMs);
+    expect(counter.counts(0).victims).toMatchObject(expected);
+  },
+);

@@ -69,12 +69,12 @@ export interface TestLinkFixture {
   readonly proxy: LinkProxy;
 }
 
-export async function createTestLinkFixture(): Promise<TestLinkFixture> {
+export async function createTestLinkFixture(roundTripNs: number = 0): Promise<TestLinkFixture> {
   const claimed = await claimPorts(2);
   onTestFinished(() => claimed[Symbol.asyncDispose]());
   const [port = 0, targetPort = 0] = claimed.ports;
   const server = await startRecordingServer(targetPort);
-  const proxy = await LinkProxy.listen({ port, targetPort });
+  const proxy = await LinkProxy.listen({ port, targetPort, roundTripNs });
   onTestFinished(() => proxy[Symbol.asyncDispose]());
   return { port, targetPort, server, proxy };
 }
