@@ -68,6 +68,8 @@ import { warnOfIrreversibleFaults } from './footprint.ts';
 import { nameNodes } from '../../clusters/launch-request.ts';
 import { countReadNodes, planLagMeasurement, whyNoStalenessMetric } from './lag-measurement.ts';
 import { readYcsbProperties } from './ycsb-properties.ts';
+import type { RoundTrips } from '../../contracts/round-trips.ts';
+import { extendFinalReads, readRoundTrips, warnOfTightLimits } from './round-trips.ts';
 
 export type { RunFlags };
 
@@ -86,6 +88,8 @@ export interface RunConfig extends SystemUnderTest {
   readonly basePort: number | undefined;
   /** If true, local nodes connect directly, without the proxies that network faults need. */
   readonly hasDirectLinks?: boolean;
+  /** Undefined without `--rtt`. */
+  readonly roundTrips?: RoundTrips | undefined;
   /** `RunOptions` documents this field and the next. */
   readonly linesWaitMs?: number;
   readonly isMeasuring?: () => boolean;
@@ -168,6 +172,7 @@ export async function readRunConfig(
   const durationNs = parseDurationFlag('--duration', flags.duration);
   const seed = flags.seed ?? randomSeed();
   const spares = countSpareNodes(flags, system);
+  const roundTrips = readRoundTrips(flags, system, spares);
   const plan = buildFaultPlan(flags, { ...system, spares, seed, durationNs });
   requireKnownRoles(system, plan);
   requireCompatibleDefect(system, plan.length > 0);
@@ -187,19 +192,25 @@ export async function readRunConfig(
       documentedAnomalies(system.promise, workload).weaknesses.length > 0);
   const { hasWeakReads } = documentedAnomalies(system.promise, workload);
   const lag = planLagMeasurement(flags, { ...system, workload, thresholds, hasWeakReads });
+  const operationNs = parseOperationTimeout(flags.operationTimeout);
   return {
     ...system,
     uncaughtError: () => system.uncaughtError() ?? custom?.code.uncaughtError,
-    settingWarnings: [...system.settingWarnings, ...warnOfIrreversibleFaults(system, plan)],
+    settingWarnings: [
+      ...system.settingWarnings,
+      ...warnOfIrreversibleFaults(system, plan),
+      ...warnOfTightLimits(roundTrips, system, { ...load, operationNs }),
+    ],
     workload,
     model: selectModel(workload, system.promise),
     durationNs,
     load: { ...load, ...lag.load },
     spares,
+    roundTrips,
     readFrom: requireOneOf('--read-from', flags.readFrom, READ_ROUTING_MODES),
     hasWeakReads,
-    limits: {
-      operationNs: parseOperationTimeout(flags.operationTimeout),
+    limits: extendFinalReads(roundTrips, {
+      operationNs,
       ...startupTimeouts(system),
       // A target that admits stale reads gets more time to converge.
       ...(hasWeakReads && { convergeNs: 3 * SECOND }),
@@ -209,7 +220,7 @@ export async function readRunConfig(
         finalReadsNs: 30 * SECOND + durationNs / 2 + (workload.finalReadPatienceNs ?? 0),
       }),
       ...readConvergenceLimits(flags, system, durationNs),
-    },
+    }),
     extendsSparseLoad: bin !== undefined && load.ratePerSecond !== undefined,
     basePort:
       flags.basePort === undefined
@@ -301,9 +312,9 @@ async function readAuditFlags(
 
 const MEASURING_LINES_WAIT_MS = 5000;
 
-/** Removes Gong's own influence from a run without faults: link proxies and frequent file writes. */
+/** Removes Gong's own influence from a run without faults: needless proxies and frequent file writes. */
 export function tuneForMeasurement(config: RunConfig): RunConfig {
-  const hasDirectLinks = config.target.needsLinkProxies !== true;
+  const hasDirectLinks = config.target.needsLinkProxies !== true && config.roundTrips === undefined;
   // Compared runs must draw the same operations, whatever their lag.
   const { outlivesLag, ...load } = config.load;
   const ofKeys = outlivesLag === 'steady' && { load };

@@ -86,6 +86,7 @@ export async function runProbe(
     ...buildStalenessJson(staleness),
     thresholds,
     remarks,
+    ...(record.manifest?.rtt !== undefined && { rtt: record.manifest.rtt }),
     ...outcome,
   };
   const lines = flags.verbose === true ? formatStaleness(staleness) : formatAnswer(staleness);
