@@ -44,7 +44,7 @@ export function addCompareCommand(context: CommandContext): void {
     )
     .option(
       '--rate <n/s>',
-      'start operations at a fixed rate (default: 200/s, or 30/s for kubernetes and cockroachdb; closed loop with --metric rate)',
+      'start operations at a fixed rate (default: 200/s, or 30/s with --rtt and for kubernetes and cockroachdb; closed loop with --metric rate)',
     )
     .option(
       '--baseline <file>',

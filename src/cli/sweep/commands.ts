@@ -45,7 +45,7 @@ export function addSweepCommand(context: CommandContext): void {
     )
     .option(
       '--rate <n/s>',
-      'start operations at a fixed rate (default: 200/s, or 30/s for kubernetes and cockroachdb)',
+      'start operations at a fixed rate (default: 200/s, or 30/s with --rtt and for kubernetes and cockroachdb)',
     )
     .option('--fresh', 'move the stored runs of this sweep to sweep-earlier/ and start again')
     .option('--force', 'allow more than 1000 runs')

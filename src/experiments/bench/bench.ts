@@ -233,6 +233,7 @@ async function runRepetition(
       loadVersion: LOAD_VERSION,
       workers: config.workers,
       ...(config.workloadFile !== undefined && { workload: flags.workload ?? '' }),
+      rtt: run.roundTrips?.description,
       isolation: findClientIsolation(run),
       ...(config.warnings.length > 0 && { warnings: config.warnings }),
       ...(footprint && { footprint }),

@@ -68,6 +68,8 @@ export interface BenchJson extends BenchResults, DataSet, Partial<OverallOutcome
   readonly plantedBug: string | null;
   /** Present if the store has isolation levels. */
   readonly isolation?: string | undefined;
+  /** Describes the times of `--rtt`. */
+  readonly rtt?: string | undefined;
   /** The properties of a YCSB file that did not apply. */
   readonly warnings?: readonly string[];
   /** See `LOAD_VERSION`. Results of version 1 lack this field and `workers`. */

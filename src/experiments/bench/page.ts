@@ -171,6 +171,7 @@ function describeSetup(json: BenchJson): readonly Markup[] {
       ? `${describeDataSet(json)}; seed ${seed}`
       : `workload ${workload}; seed ${seed}`,
     isolation && `Isolation level ${isolation}`,
+    json.rtt && `Round-trip times: ${json.rtt}`,
     ...(json.warnings ?? []),
     shard
       ? `This is shard ${shard.index} of ${shard.count}: a part of the load. gong merge adds the shards.`

@@ -125,6 +125,7 @@ function describeBench(json: BenchJson, facts: RunResults, report: BenchReport):
     `tested  ${formatProgram({ target, program })}\n`,
     json.workload === undefined ? `data     ${describeDataSet(json)}\n` : '',
     json.isolation === undefined ? '' : `isolation  ${json.isolation}\n`,
+    json.rtt === undefined ? '' : `rtt      ${json.rtt}\n`,
     commit ? `commit   ${escapeToOneLine(commit)}\n` : '',
     isSkipped ? 'thresholds  not evaluated: the benchmark is incomplete\n' : '',
     ...thresholds.map(

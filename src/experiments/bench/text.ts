@@ -35,6 +35,7 @@ import { buildVisibilityTable, formatVisibility } from '../../report/text/visibi
 import { describeDataSet } from './data-set.ts';
 import { findClientIsolation } from '../run/isolation-flag.ts';
 import { describeDrift, findDrift } from '../../analysis/statistics/drift.ts';
+import { describeRoundTrips } from '../run/round-trips.ts';
 
 /** Above this CPU use by other programs, the results get a warning. */
 const BACKGROUND_LOAD_WARNING_CORES = 0.35;
@@ -54,6 +55,7 @@ export function describeBenchPlan(config: BenchConfig, isDryRun = false): string
   return [
     `gong bench  seed ${seed}`,
     `  cluster   ${clusterKind.describe(plural(nodes, `${target.name} node`), run)}, no faults`,
+    ...describeRoundTrips(run),
     `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections to ${config.usesAllNodes ? 'all nodes' : 'one node'}`,
     config.workloadFile === undefined
       ? `  data      ${describeDataSet(data)}`

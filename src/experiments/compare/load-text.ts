@@ -14,7 +14,7 @@ import {
 
 export type RecordedLoad = Pick<
   Manifest,
-  'workload' | 'nodes' | 'config' | 'plan' | 'isolation' | 'clientIsolation'
+  'workload' | 'nodes' | 'config' | 'plan' | 'isolation' | 'clientIsolation' | 'rtt'
 >;
 
 export function describeRunLoad(run: RecordedLoad): RunLoad {
@@ -37,7 +37,7 @@ export function describeRunLoad(run: RecordedLoad): RunLoad {
       ? 'no faults'
       : `faults ${[...new Set(plan.map(({ kind }) => kind))].toSorted().join(' and ')}`,
     plural(nodes, 'node'),
-    ...(read('rtt') === '' ? [] : [`--rtt ${read('rtt')}`]),
+    ...(run.rtt === undefined ? [] : [`round trips ${run.rtt}`]),
   ];
   return {
     load: parts.join(', '),

@@ -52,6 +52,7 @@ type FaultAndMetricFlags = Pick<
 > &
   LoadFlags & {
     readonly metric?: string;
+    readonly variant?: readonly string[];
   };
 
 /** The command line of `gong compare` or `gong sweep`, which both perform a series of runs. */
@@ -130,7 +131,13 @@ export function listSharedOptions(
   const duration = `${schedule === undefined ? planned : 30}s`;
   // Throughput can be compared only in a closed loop.
   const isHeavy = TARGETS.get(splitVersion(target).target)?.().isHeavy === true;
-  const rate = isThroughputMetric(metric) ? {} : { rate: isHeavy ? '30/s' : '200/s' };
+  const isDistant =
+    request.options.rtt !== undefined ||
+    request.flags.variant?.some((one) => /\s--rtt\b/.test(one));
+  // With round trips, the default clients could not sustain the default rate.
+  const open =
+    isDistant === true ? { rate: '30/s', concurrency: '30' } : { rate: isHeavy ? '30/s' : '200/s' };
+  const rate = isThroughputMetric(metric) ? {} : open;
   const given = omitOptions(addMaelstromDefaults(request.options), UNFORWARDED_OPTIONS);
   const first = ['duration', 'rate', 'verbose'] as const;
   const forwarded = [pickOptions(given, first), omitOptions(given, first)];

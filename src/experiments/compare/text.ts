@@ -36,6 +36,7 @@ export function listPlannedLoadLines(
       workload: config.workload.name,
       nodes: config.nodes,
       plan: config.plan,
+      ...(config.roundTrips && { rtt: config.roundTrips.description }),
       clientIsolation: findClientIsolation(config) ?? config.isolation,
       config: {
         ...collectEffectiveSettings(flags, config),
