@@ -31,7 +31,8 @@ test.each([
   ['check', 'CheckOptions', ['json']],
 ])('the options of %s have types', (command, type, fromTable: readonly string[]) => {
   const source = readFileSync(new URL('../library/options.ts', import.meta.url), 'utf8');
-  const declared = source.split(`interface ${type}`)[1]?.split('}> {}')[0] ?? '';
+  const own = source.split(`interface ${type}`)[1]?.split('}> {}')[0] ?? '';
+  const declared = own.replace('LoadOptions', /type LoadOptions[^}]*/.exec(source)?.[0] ?? '');
   const isTyped = (name: string) =>
     fromTable.includes(name) || new RegExp(`\\b${name}[:']`).test(declared);
   expect(

@@ -2,7 +2,6 @@ import { LatencyHistogram, type LatencySummary, type SpectrumPoint } from './lat
 import type { LoadTimeSeries } from './load-series.ts';
 import { errorRateOf, type OperationCounts, sumCounts } from './operation-counts.ts';
 import type { NodeVisibility } from '../staleness/report.ts';
-import type { VisibilityQuantiles } from '../staleness/visibility-summary.ts';
 
 export interface ResourceUse {
   /** CPU seconds per second, so 1 is one full core. */
@@ -77,7 +76,7 @@ export interface LoadMeasurement extends OperationCounts {
   /** For a store with replicas: the visibility of a probe's writes during the measurement. */
   readonly visibility?: readonly NodeVisibility[];
   /** The ages of that probe's reads, with 0 for a fresh read. */
-  readonly staleness?: VisibilityQuantiles;
+  readonly staleness?: NodeVisibility['atLeast'];
 }
 
 /** Why a rate did not satisfy a bound. `backlog`: operations completed more slowly than they were due. */

@@ -4,7 +4,7 @@ import { splitArgs } from '../../lib/text.ts';
 import { gong } from './gong.ts';
 import { STORES_DIR } from './own-stores.ts';
 
-export const TUNABLE_STORE: string = `--target ${path.join(STORES_DIR, 'tunable/target.mjs')}`;
+export const THROTTLED_STORE: string = `--target ${path.join(STORES_DIR, 'throttled/target.mjs')}`;
 
 export type SweepJson = Pick<SweepResult, 'combinations' | 'decision' | 'setup'>;
 

@@ -1,7 +1,7 @@
 import { usageError } from '../../lib/failure-message.ts';
 import type { ClusterKind } from '../run/cluster-kinds/kind.ts';
 import type { Shard } from '../sweep/matrix.ts';
-import { parseShardFlag } from '../sweep/plan.ts';
+import { parseShardFlag } from '../sweep/matrix.ts';
 
 export interface ShardFlags {
   readonly shard?: string;

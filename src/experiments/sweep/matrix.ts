@@ -1,5 +1,6 @@
 import { makeRandom } from '../../lib/prng.ts';
 import { type NamedRunArgs, variantOfSetting } from '../compare/variants.ts';
+import { usageError } from '../../lib/failure-message.ts';
 
 /** One axis of a sweep: a setting, or the list of variants. */
 export interface SweepDimension {
@@ -79,4 +80,15 @@ export function selectShardRuns(
   { index, count }: Shard,
 ): readonly PlannedSweepRun[] {
   return runs.filter((_, position) => position % count === index - 1);
+}
+
+export function parseShardFlag(text: string): Shard {
+  const shard = parseShard(text);
+  if (shard !== undefined) return shard;
+  throw usageError({
+    code: 'GONG-E361',
+    what: `invalid --shard ${text}`,
+    why: '--shard takes i/n, where n is the number of shards and i is from 1 to n',
+    fix: 'for example --shard 1/4 on the first of four machines; gong merge combines the shards',
+  });
 }

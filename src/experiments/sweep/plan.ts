@@ -15,7 +15,7 @@ import {
   type SweepDimension,
   dimensionOfSetting,
   type SweepMatrix,
-  parseShard,
+  parseShardFlag,
   type Shard,
 } from './matrix.ts';
 import { splitCommonAndVariedSettings } from '../compare/variants.ts';
@@ -169,17 +169,6 @@ function parseSweepDimensions({ set, variant }: SweepFlags): {
       single === undefined ? 'gong sweep has nothing to vary' : `${single.name} has only one value`,
     why: 'a sweep needs at least two values in each dimension',
     fix: 'for example gong sweep --set raft.fsync=always,interval --set raft.batchDelay=0ms,2ms',
-  });
-}
-
-export function parseShardFlag(text: string): Shard {
-  const shard = parseShard(text);
-  if (shard !== undefined) return shard;
-  throw usageError({
-    code: 'GONG-E361',
-    what: `invalid --shard ${text}`,
-    why: '--shard takes i/n, where n is the number of shards and i is from 1 to n',
-    fix: 'for example --shard 1/4 on the first of four machines; gong merge combines the shards',
   });
 }
 

@@ -5,7 +5,7 @@ import type { ComparisonDocument } from '../../../experiments/compare/document.t
 import { createTempDirectory } from '../gong.ts';
 import { STORES_DIR } from '../own-stores.ts';
 import { must, type Scenario } from '../scenario.ts';
-import { createJsonCaller, type SweepJson, TUNABLE_STORE } from '../tuning.ts';
+import { createJsonCaller, type SweepJson, THROTTLED_STORE } from '../tuning.ts';
 
 export const tuning: Scenario = {
   name: 'tuning',
@@ -15,7 +15,7 @@ export const tuning: Scenario = {
   async run({ id, isShort, log }) {
     await using directory = await createTempDirectory();
     const call = createJsonCaller(id, directory.path);
-    const lossy = `sweep ${TUNABLE_STORE} --keys 50 --warmup 4s --duration 1s --repeat 1 --variant 'safe: capacity=500' --variant 'lossy: loseEvery=3'`;
+    const lossy = `sweep ${THROTTLED_STORE} --keys 50 --warmup 4s --duration 1s --repeat 1 --variant 'safe: capacity=500' --variant 'lossy: loseEvery=3'`;
     // The second command reuses the runs of the first.
     for (const { combinations, setup } of [
       await call<SweepJson>(lossy, 1),
@@ -32,9 +32,9 @@ export const tuning: Scenario = {
       log([result.sentence, ...result.decision].join('\n'));
       return result;
     };
-    const store = `${TUNABLE_STORE} --set capacity=1000`;
+    const store = `${THROTTLED_STORE} --set capacity=1000`;
     const wrong = await compare(
-      `${TUNABLE_STORE} --keys 50 --variant 'safe: capacity=300' --variant 'lossy: capacity=900 loseEvery=9'`,
+      `${THROTTLED_STORE} --keys 50 --variant 'safe: capacity=300' --variant 'lossy: capacity=900 loseEvery=9'`,
       1,
     );
     must(
@@ -90,7 +90,7 @@ export const ycsbFiles: Scenario = {
       const {
         figures: [one],
       } = await call<BenchJson>(
-        `bench ${TUNABLE_STORE} --workload core --connections 16 --duration 15s`,
+        `bench ${THROTTLED_STORE} --workload core --connections 16 --duration 15s`,
         0,
       );
       for (const [f, share] of Object.entries(shares)) {

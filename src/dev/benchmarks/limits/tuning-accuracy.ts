@@ -1,7 +1,7 @@
 import type { ComparisonDocument } from '../../../experiments/compare/document.ts';
 import { createTempDirectory } from '../../acceptance/gong.ts';
 import { must, type Scenario } from '../../acceptance/scenario.ts';
-import { createJsonCaller, type SweepJson, TUNABLE_STORE } from '../../acceptance/tuning.ts';
+import { createJsonCaller, type SweepJson, THROTTLED_STORE } from '../../acceptance/tuning.ts';
 
 export const tuningIdentical: Scenario = {
   name: 'tuning-identical',
@@ -14,7 +14,7 @@ export const tuningIdentical: Scenario = {
     const [count, differentMax] = isShort ? [4, 1] : [20, 3];
     let different = 0;
     for (let i = 0; i < count; i++) {
-      const line = `compare ${TUNABLE_STORE} --set capacity=3000 --set copy=1 --set copy=2 --keys 1000 --max-time 1m`;
+      const line = `compare ${THROTTLED_STORE} --set capacity=3000 --set copy=1 --set copy=2 --keys 1000 --max-time 1m`;
       const { primary, sentence } = await call<ComparisonDocument>(line);
       log(sentence);
       must(primary.low !== null, 'the comparison had too few pairs to find any difference');
@@ -31,7 +31,7 @@ export const tuningKnee: Scenario = {
   async run({ id, log }) {
     await using directory = await createTempDirectory();
     const capacities = [450, 700, 300];
-    const line = `sweep ${TUNABLE_STORE} --set capacity=${capacities.join()} --keys 100 --knee 'p99 < 100ms'`;
+    const line = `sweep ${THROTTLED_STORE} --set capacity=${capacities.join()} --keys 100 --knee 'p99 < 100ms'`;
     const { combinations, decision } = await createJsonCaller(id, directory.path)<SweepJson>(
       line,
       0,

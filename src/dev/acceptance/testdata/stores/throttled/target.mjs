@@ -1,7 +1,7 @@
 import { HttpClient } from 'gong/target';
 
 export const target = {
-  name: 'tunable',
+  name: 'throttled',
   nodes: 1,
   functions: ['read', 'write', 'scan'],
   resolveSettings: (given) => given,
