@@ -1,5 +1,8 @@
 import { decideWithBestEngine } from './engines/auto.ts';
-import { runToCompletion, type Step } from './engines/run.ts';
+import type { Decision } from './engines/decision.ts';
+import { runToCompletion, withGrace, within, type Step } from './engines/run.ts';
+import { unknownDecision } from './engines/wgl/slots.ts';
+import { verifyInSlices } from './evidence/verify-witness.ts';
 import { collectEvidence } from './evidence/collect.ts';
 import { rowsToIds } from './evidence/stuck.ts';
 import type { Operation } from './history/history.ts';
@@ -98,12 +101,14 @@ export function* decideKey(
   history: Table | readonly Operation[],
   model: Model,
   budget: Budget,
-  options: DecideOptions = {},
+  options: DecideOptions & { readonly isReplayedByCaller?: boolean } = {},
 ): Generator<Step, KeyVerdict> {
   const table = history instanceof Table ? history : Table.of(history, options.refused);
   const common = { key: table.key, operations: table.size };
-  const decided = yield* decideWithBestEngine(table, model, budget, options.engine);
-  const { engine } = decided;
+  const found = yield* decideWithBestEngine(table, model, budget, options.engine);
+  const { engine } = found;
+  const decided =
+    options.isReplayedByCaller === true ? found : yield* confirmOrder(found, table, model, budget);
   if (decided.type === 'unknown') {
     const { provenRank, reason } = decided;
     const progress = {
@@ -118,6 +123,22 @@ export function* decideKey(
   yield 'refuted';
   const evidence = yield* collectEvidence(table, model, budget, decided);
   return { ...common, valid: false, engine, ...evidence };
+}
+
+function* confirmOrder(
+  decided: Decision,
+  table: Table,
+  model: Model,
+  budget: Budget,
+): Generator<Step, Decision> {
+  if (decided.type !== 'linearizable' || decided.needsReplay !== true) return decided;
+  const witness = rowsToIds(table, decided.order);
+  const replayed = yield* within(withGrace(budget), verifyInSlices(table, model, witness));
+  if (replayed === undefined) return unknownDecision('time');
+  if (replayed.result === undefined) return decided;
+  throw new Error(
+    `the witness does not replay; test the model with checkModel: ${replayed.result}`,
+  );
 }
 
 function countCompletionsBefore(table: Table, rank: number): number {

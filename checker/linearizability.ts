@@ -109,12 +109,12 @@ export { inferModel, MODELS } from './models/index.ts';
 export { VOCABULARY, type Word } from './models/vocabulary.ts';
 export {
   ModelFault,
-  modelOf,
   type Call,
   type ModelWatch,
   type Outcome,
   type OwnModel,
-} from './models/own-model.ts';
+} from './models/own-model-contract.ts';
+export { modelOf } from './models/own-model.ts';
 export {
   REJECTED,
   type Model,

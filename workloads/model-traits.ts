@@ -40,7 +40,8 @@ export function exploreCustomModel(own: OwnModel<unknown>, calls: readonly Call[
   const isSame = (a: unknown, b: unknown): boolean =>
     own.equal?.(a, b) ?? JSON.stringify(a) === JSON.stringify(b);
   let firstWrite: string | undefined;
-  let hasPredicate = false;
+  // A model that sees the output is a predicate for it.
+  let hasPredicate = own.seesOutput === true;
   for (const length of WALK_LENGTHS) {
     let state = own.initial;
     for (let step = 0; step < length; step++) {

@@ -13,8 +13,8 @@ import { zonesEngine } from './zones.ts';
 import type { Slice } from './run.ts';
 import type { Model } from '../models/model.ts';
 import type { Table } from '../history/table.ts';
-import type { Budget, EngineName } from '../verdict.ts';
-import type { EngineDecision, Engine } from './decision.ts';
+import type { EngineName } from '../verdict.ts';
+import type { EngineBudget, EngineDecision, Engine } from './decision.ts';
 
 /** The specialised engines in the order in which they are tried, then the general search. */
 const ENGINES_BY_PRIORITY: readonly Engine[] = [
@@ -48,7 +48,7 @@ export const ENGINES: ReadonlyMap<EngineName, Engine> = new Map<EngineName, Engi
 export function* decideWithBestEngine(
   table: Table,
   model: Model,
-  budget: Budget,
+  budget: EngineBudget,
   forced?: EngineName,
 ): Generator<Slice, EngineDecision> {
   const forcedEngine = forced === undefined ? undefined : ENGINES.get(forced);

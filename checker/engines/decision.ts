@@ -9,7 +9,12 @@ import type { Slice } from './run.ts';
  */
 export type Decision =
   /** `order` is a legal order of all completed operations and the crashed ones that they need. */
-  | { readonly type: 'linearizable'; readonly order: Int32Array }
+  | {
+      readonly type: 'linearizable';
+      readonly order: Int32Array;
+      /** Set by a heuristic search, whose order counts only after a replay. */
+      readonly needsReplay?: true;
+    }
   | NotLinearizable
   | {
       readonly type: 'unknown';
@@ -54,6 +59,15 @@ export interface SeparatedObservation {
 /** A decision, with the name of the engine that made it. */
 export type EngineDecision = Decision & { readonly engine: EngineName };
 
+export interface EngineBudget extends Budget {
+  /** Present while evidence is collected. Each call of `now` then counts as a slice of work. */
+  readonly evidence?: {
+    readonly purpose: 'bisection' | 'minimization';
+    /** Whether the real deadline has passed. */
+    isOverdue(): boolean;
+  };
+}
+
 /** An algorithm that decides linearizability. Most engines support only some histories. */
 export interface Engine {
   readonly name: EngineName;
@@ -61,5 +75,8 @@ export interface Engine {
    * Checks in one pass whether the engine supports the history, and returns undefined if it does
    * not. If that becomes clear only later, the decision is `unknown` with the reason `engine`.
    */
-  prepare(table: Table, model: Model): ((budget: Budget) => Generator<Slice, Decision>) | undefined;
+  prepare(
+    table: Table,
+    model: Model,
+  ): ((budget: EngineBudget) => Generator<Slice, Decision>) | undefined;
 }

@@ -19,7 +19,11 @@ test.each([...MODELS])('the short search finds only legal orders of %s', (name, 
     const { type } = runToCompletion(decideWithBestEngine(table, model, UNLIMITED));
     const isValid = type === 'linearizable';
     if (isValid) seen.valid++;
-    const witness = findSmallWitness(table, model);
+    const witness = findSmallWitness(table, model, {
+      now: () => 0,
+      deadlineNs: 1,
+      memoryBytesMax: Infinity,
+    });
     if (witness === undefined) return;
     seen.found++;
     expect(isValid).toBe(true);

@@ -1,6 +1,8 @@
 import { Cursor, type Table } from '../history/table.ts';
 import type { Json } from '../history/history.ts';
 import { REJECTED, type Model } from '../models/model.ts';
+import type { Budget } from '../verdict.ts';
+import { BudgetExceededError, MeteredModel } from './metered-model.ts';
 
 /** Above this size, the setup of an engine costs little compared with its work. */
 export const SMALL_HISTORY_OPS_MAX = 128;
@@ -14,20 +16,29 @@ const STEPS_PER_OPERATION_MAX = 8;
  * @param table - at most `SMALL_HISTORY_OPS_MAX` operations
  * @returns the operation ids in a legal order, or undefined if a few steps did not find one
  */
-export function findSmallWitness(table: Table, model: Model): Int32Array | undefined {
-  return new SmallSearch(table, model).extendOrder(model.initial, 0, 0);
+export function findSmallWitness(
+  table: Table,
+  model: Model,
+  budget: Budget,
+): Int32Array | undefined {
+  try {
+    return new SmallSearch(table, new MeteredModel(model, budget)).extendOrder(model.initial, 0, 0);
+  } catch (error) {
+    if (error instanceof BudgetExceededError) return undefined;
+    throw error;
+  }
 }
 
 class SmallSearch {
   readonly #table: Table;
-  readonly #model: Model;
+  readonly #metered: MeteredModel;
   readonly #cursor: Cursor;
   readonly #isPlaced: Uint8Array;
   #stepsLeft: number;
 
-  constructor(table: Table, model: Model) {
+  constructor(table: Table, metered: MeteredModel) {
     this.#table = table;
-    this.#model = model;
+    this.#metered = metered;
     this.#cursor = new Cursor(table.columns);
     this.#isPlaced = new Uint8Array(table.size);
     this.#stepsLeft = STEPS_PER_OPERATION_MAX * table.size;
@@ -59,8 +70,9 @@ class SmallSearch {
     const operation = this.#cursor.at(row);
     this.#stepsLeft--;
     // No order needs a crashed read.
-    if (!this.#table.isCompleted(row) && this.#model.isReadOnly(operation)) return undefined;
-    const next = this.#model.step(state, operation);
+    if (!this.#table.isCompleted(row) && this.#metered.model.isReadOnly(operation))
+      return undefined;
+    const next = this.#metered.step(state, operation);
     if (next === REJECTED) return undefined;
     this.#isPlaced[row] = 1;
     const order = this.extendOrder(next, length + 1, rank);

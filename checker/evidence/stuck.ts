@@ -1,6 +1,7 @@
 import { defined } from '../assert.ts';
 import type { Decision, NotLinearizable } from '../engines/decision.ts';
 import { compileSearchProblem, operationsToRows } from '../engines/wgl/problem.ts';
+import { BudgetExceededError, MeteredModel } from '../engines/metered-model.ts';
 import { GRACE_NS, withGrace, within, type Slice } from '../engines/run.ts';
 import { unknownDecision } from '../engines/wgl/slots.ts';
 import { WglSearch } from '../engines/wgl/wgl.ts';
@@ -15,7 +16,7 @@ import { SHOWN_LINEARIZED_OPS_MAX, type Budget, type Candidate, type Stuck } fro
 import { WorkBudget } from './work-budget.ts';
 import { Phrases } from './phrases.ts';
 import { formatOnlyFailedWriters } from './failed-writes.ts';
-import { REPLAYED_OPS_PER_YIELD } from './verify-witness.ts';
+import { countReplayedOpsPerYield } from './verify-witness.ts';
 import { takeHistoryPrefix } from './prefix.ts';
 import { asOpen } from './weakening.ts';
 import { tightenContainerRefutation } from './container-refutation.ts';
@@ -119,14 +120,20 @@ function* sampleFinalStates(
 ): Generator<Slice, readonly Json[]> {
   if (end > DETAILED_PREFIX_EVENTS_MAX || budget.now() >= budget.deadlineNs + GRACE_NS) return [];
   const prefix = takeHistoryPrefix(table, end, model);
-  const problem = compileSearchProblem(prefix, model);
-  const search = new WglSearch(problem, { isLookingAhead: false });
-  // These states are only illustrative, so the search is short. Computed states make steps slowest.
-  const steps = problem.values === undefined ? 50 : 2_000;
-  for (let slice = 0; slice < 5; slice++) {
-    if (search.runSteps(steps) !== undefined || budget.now() > budget.deadlineNs) break;
-    if (search.bytes > budget.memoryBytesMax) break;
-    yield 'running';
+  const problem = compileSearchProblem(prefix, model, new MeteredModel(model, withGrace(budget)));
+  let search: WglSearch;
+  try {
+    search = new WglSearch(problem, { isLookingAhead: false });
+    // These states are only illustrative, so the search is short. Computed states make steps slowest.
+    const steps = problem.values === undefined ? 50 : 2_000;
+    for (let slice = 0; slice < 5; slice++) {
+      if (search.runSteps(steps) !== undefined || budget.now() > budget.deadlineNs) break;
+      if (search.bytes > budget.memoryBytesMax) break;
+      yield 'running';
+    }
+  } catch (error) {
+    if (error instanceof BudgetExceededError) return [];
+    throw error;
   }
   const states: Json[] = [];
   for (const order of search.sampleOrdersByFinalState) {
@@ -252,7 +259,7 @@ function* replayLinearization(
   }
   const object = createReplay(model);
   for (let i = 0; i < rows.length; i++) {
-    if ((i + 1) % REPLAYED_OPS_PER_YIELD === 0) yield 'running';
+    if ((i + 1) % countReplayedOpsPerYield(model) === 0) yield 'running';
     object.apply(cursor.at(rows[i] as number));
   }
   return object.state();

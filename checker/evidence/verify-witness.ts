@@ -4,8 +4,10 @@ import type { Model } from '../models/model.ts';
 import { createReplay } from '../models/replay.ts';
 import { Cursor, Table } from '../history/table.ts';
 
-/** The number of operations replayed between yields. It is low because large states are slow. */
-export const REPLAYED_OPS_PER_YIELD = 256;
+/** The steps of a custom model, or of one that copies a large state, may take milliseconds. */
+export function countReplayedOpsPerYield(model: Model): number {
+  return model.replay === undefined && model.overwrite === undefined ? 16 : 256;
+}
 
 /**
  * Verifies a witness (a claimed legal order) by replaying it. The order must contain every
@@ -35,6 +37,7 @@ export function* verifyInSlices(
   const placed = new Uint8Array(table.size);
   const operation = new Cursor(table.columns);
   const object = createReplay(model);
+  const sliceSize = countReplayedOpsPerYield(model);
   let latestInvoke = -Infinity;
   let near = 0;
   const replayOne = (id: number): string | undefined => {
@@ -60,12 +63,12 @@ export function* verifyInSlices(
   };
   // The loop is in a plain function, because V8 optimizes loops in generators later.
   const replaySlice = (from: number): string | undefined => {
-    const to = Math.min(order.length, from + REPLAYED_OPS_PER_YIELD);
+    const to = Math.min(order.length, from + sliceSize);
     let wrong: string | undefined;
     for (let i = from; i < to && wrong === undefined; i++) wrong = replayOne(order[i] as number);
     return wrong;
   };
-  for (let from = 0; from < order.length; from += REPLAYED_OPS_PER_YIELD) {
+  for (let from = 0; from < order.length; from += sliceSize) {
     if (from > 0) yield 'running';
     const wrong = replaySlice(from);
     if (wrong !== undefined) return wrong;

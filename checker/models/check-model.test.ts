@@ -3,7 +3,7 @@ import { checkModel, type ModelLaw } from './check-model.ts';
 import { model as bankAccount } from './examples/bank-account.ts';
 import { model as boundedQueue } from './examples/bounded-queue.ts';
 import { model as rateLimiter } from './examples/rate-limiter.ts';
-import type { OwnModel } from './own-model.ts';
+import type { OwnModel } from './own-model-contract.ts';
 
 const ACCOUNT_CALLS = [{ f: 'deposit', input: 5 }, { f: 'withdraw', input: 3 }, { f: 'balance' }];
 

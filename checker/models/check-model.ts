@@ -1,12 +1,7 @@
 import type { Json } from '../history/history.ts';
-import { canonicalJson } from '../history/json.ts';
-import {
-  validateState,
-  validateStepResult,
-  type Call,
-  type Outcome,
-  type OwnModel,
-} from './own-model.ts';
+import { canonicalJson, sameJson } from '../history/json.ts';
+import { validateState, validateStepResult } from './model-runner.ts';
+import type { Call, Outcome, OwnModel } from './own-model-contract.ts';
 import { serializeValue } from './value-text.ts';
 
 /** A rule that a custom model must obey. Each member below describes a violation. */
@@ -15,6 +10,8 @@ export type ModelLaw =
   | 'step'
   /** `step` returns different outcomes for the same call and state. */
   | 'repeatable'
+  /** With `seesOutput`, `step` rejects a response that it lists, or leads to an unlisted state. */
+  | 'output'
   /** `step` mutates its state or input. */
   | 'pure'
   /** `equal` is missing, is not reflexive or symmetric, or equates states that behave differently. */
@@ -120,6 +117,7 @@ class ModelLawChecker<State> {
       const [first, second] = [outcomes, again].map(formatOutcomes);
       this.#addProblem('repeatable', `${where} first returns ${first}, and then ${second}`);
     }
+    if (this.#model.seesOutput === true) this.#checkListedOutputs(state, call, outcomes, where);
     for (const { state: next } of outcomes) {
       const text = serializeValue(next);
       if (this.#model.isReadOnly?.(call) === true && text !== before) {
@@ -131,6 +129,28 @@ class ModelLawChecker<State> {
       if (this.#states.size < this.#statesMax && !this.#states.has(text)) {
         this.#states.set(text, next);
       }
+    }
+  }
+
+  #checkListedOutputs(
+    state: State,
+    call: Call,
+    listed: readonly Outcome<State>[],
+    where: string,
+  ): void {
+    const isSame = (a: Outcome<State>, b: Outcome<State>): boolean =>
+      this.#model.equal?.(a.state, b.state) ?? sameJson(a.state as Json, b.state as Json);
+    for (const outcome of listed) {
+      const { output } = outcome;
+      if (output === undefined || typeof output === 'function') continue;
+      const judged = this.#computeCallOutcomes(state, { ...call, output });
+      if (judged === undefined) continue;
+      const isListed = judged.every((one) => listed.some((other) => isSame(one, other)));
+      if (isListed && judged.some((one) => isSame(one, outcome))) continue;
+      this.#addProblem(
+        'output',
+        `${where} returns ${formatOutcomes(listed)}, but with the output ${canonicalJson(output)} it returns ${formatOutcomes(judged)}`,
+      );
     }
   }
 

@@ -9,7 +9,8 @@ import {
   type JsonObject,
 } from '../history/json.ts';
 import type { Model } from './model.ts';
-import { modelOf, type Call, type Outcome, type OwnModel } from './own-model.ts';
+import { modelOf } from './own-model.ts';
+import type { Call, Outcome, OwnModel } from './own-model-contract.ts';
 import { formatTruncatedValue, unknownFunctionMessage } from './register.ts';
 import { formatCount } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';

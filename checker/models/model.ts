@@ -74,7 +74,7 @@ export interface Model {
    * an `info` operation only the effect counts, and it is rejected if it could have none, such as a
    * crashed dequeue on an empty queue.
    */
-  step(state: Json, operation: Operation): Json | typeof REJECTED;
+  step(state: Json, operation: Operation, meter?: StepMeter): Json | typeof REJECTED;
   /** Whether the operation never changes the state, so that it can be dropped if it crashed. */
   isReadOnly(operation: Operation): boolean;
   /**
@@ -115,6 +115,18 @@ export interface Model {
   describeState(state: Json): string;
   /** Explains why `step` rejects the operation in this state. */
   explainRejection(state: Json, operation: Operation): string;
+}
+
+/** Measures a step of a nondeterministic model, which may compute millions of outcomes. */
+export interface StepMeter {
+  /** The number of states in which the object may be after the step. The model sets it. */
+  possibleStates: number;
+  /**
+   * Counts outcomes, and throws to abort the step.
+   *
+   * @param bytes - the size of the states that the step has collected so far
+   */
+  count(outcomes: number, bytes: number): void;
 }
 
 /** A mutable object to which operations are applied in sequence. */

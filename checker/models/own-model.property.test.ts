@@ -7,7 +7,8 @@ import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { simulateCorruptedHistory } from '../testing/simulate.ts';
 import { etcd } from './etcd.ts';
 import type { Model } from './model.ts';
-import { modelOf, type OwnModel } from './own-model.ts';
+import { modelOf } from './own-model.ts';
+import type { OwnModel } from './own-model-contract.ts';
 
 const BUDGET = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 

@@ -1,4 +1,4 @@
-import type { Outcome, OwnModel } from './own-model.ts';
+import type { Outcome, OwnModel } from './own-model-contract.ts';
 
 const OUTCOME_MEMBERS = ['state', 'output', 'applied'];
 
@@ -13,6 +13,7 @@ export function toStrictModel<State>(own: OwnModel<State>): OwnModel<State> {
     const outcomes = own.step(state, call);
     // `modelOf` reports a result of another form.
     if (!Array.isArray(outcomes)) return outcomes;
+    const isOutputUnknown = own.seesOutput === true && call.output === undefined;
     for (const outcome of outcomes as readonly (Outcome<State> | null)[]) {
       if (typeof outcome !== 'object' || outcome === null) continue;
       const unknown = Object.keys(outcome).find((name) => !OUTCOME_MEMBERS.includes(name));
@@ -20,7 +21,7 @@ export function toStrictModel<State>(own: OwnModel<State>): OwnModel<State> {
         throw mistake(
           `an outcome has the unknown member ${unknown}, expected ${OUTCOME_MEMBERS.join(', ')}`,
         );
-      if ('output' in outcome && outcome.output === undefined)
+      if (!isOutputUnknown && 'output' in outcome && outcome.output === undefined)
         throw mistake(
           'the output is undefined, which would accept any result: return null for no value, or omit output',
         );

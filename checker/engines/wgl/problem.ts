@@ -99,19 +99,18 @@ export function collectRowEffects(table: Table, model: Model): RegisterEffectsBy
   return { requires, forbids, produces, isReadOnly };
 }
 
-export function compileSearchProblem(table: Table, model: Model): SearchProblem {
-  return runToCompletion(compileProblemInSlices(table, model));
-}
-
-/** Like `compileSearchProblem`, but yields periodically for a large history. */
-export function* compileProblemInSlices(
+/** @param stepper - runs the steps of the model, such as a `MeteredModel` */
+export function compileSearchProblem(
   table: Table,
   model: Model,
-): Generator<Slice, SearchProblem> {
+  stepper: Pick<Model, 'step'> = model,
+): SearchProblem {
   const overwrites = collectRowEffects(table, model);
-  return overwrites === undefined
-    ? yield* compileGenericModel(table, model)
-    : yield* compileOverwriteModel(table, model, overwrites);
+  return runToCompletion(
+    overwrites === undefined
+      ? compileGenericModel(table, model, stepper)
+      : compileOverwriteModel(table, model, overwrites),
+  );
 }
 
 /**
@@ -170,7 +169,7 @@ function findRelevantCrashed(table: Table, overwrites: RegisterEffectsByRow): re
   return [...retained].toSorted((a, b) => a - b);
 }
 
-function* compileOverwriteModel(
+export function* compileOverwriteModel(
   table: Table,
   model: Model,
   overwrites: RegisterEffectsByRow,
@@ -245,7 +244,11 @@ function* compileOverwriteModel(
   };
 }
 
-function* compileGenericModel(table: Table, model: Model): Generator<Slice, SearchProblem> {
+export function* compileGenericModel(
+  table: Table,
+  model: Model,
+  stepper: Pick<Model, 'step'>,
+): Generator<Slice, SearchProblem> {
   const cursor = new Cursor(table.columns);
   const isReadOnly = new Uint8Array(table.size);
   yield* runInSlices(table.size, (from, to) => {
@@ -286,8 +289,9 @@ function* compileGenericModel(table: Table, model: Model): Generator<Slice, Sear
       const seen = known.get(from, operationClass);
       if (seen !== undefined) return seen;
       bytesVisited += states.estimateStateBytes(from);
-      const step = model.step(states.getStateById(from), cursor.at(rows[operation] as number));
-      const next = step === REJECTED ? NONE : states.intern(fold(step));
+      const state = states.getStateById(from);
+      const step = stepper.step(state, cursor.at(rows[operation] as number));
+      const next = step === REJECTED ? NONE : step === state ? from : states.intern(fold(step));
       known.set(from, operationClass, next);
       return next;
     },

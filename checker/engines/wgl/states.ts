@@ -1,5 +1,6 @@
 import type { Json } from '../../history/history.ts';
-import { isArray, sameJson } from '../../history/json.ts';
+import { sameJson } from '../../history/json.ts';
+import { mixHash, StateDigest } from '../../models/state-digest.ts';
 
 /**
  * Interns the states of an object as numbers from 0. Two states get the same number iff they are
@@ -34,9 +35,10 @@ export class StateInterner {
       const known = this.#strings.get(value);
       if (known !== undefined) return known;
       this.#strings.set(value, this.#values.length);
-      return this.#addState(value, 0);
+      return this.#addState(value, 0, 48 + value.length);
     }
-    const hash = hashJson(value);
+    const digest = new StateDigest(value);
+    const hash = mixHash(0x5be0cd19, digest.hash);
     let slot = hash & (this.#table.length - 1);
     for (;;) {
       const found = (this.#table[slot] as number) - 1;
@@ -45,12 +47,12 @@ export class StateInterner {
       slot = (slot + 1) & (this.#table.length - 1);
     }
     this.#table[slot] = this.#values.length + 1;
-    const number = this.#addState(value, hash);
+    const number = this.#addState(value, hash, digest.bytes);
     if (this.#values.length * 2 > this.#table.length) this.#rehash();
     return number;
   }
 
-  #addState(value: Json, hash: number): number {
+  #addState(value: Json, hash: number, bytes: number): number {
     const number = this.#values.push(value) - 1;
     if (number === this.#hashes.length) {
       const larger = new Int32Array(this.#hashes.length * 2);
@@ -58,7 +60,6 @@ export class StateInterner {
       this.#hashes = larger;
     }
     this.#hashes[number] = hash;
-    const bytes = estimateJsonBytes(value);
     this.#sizes.push(bytes);
     this.#bytes += bytes;
     return number;
@@ -74,48 +75,6 @@ export class StateInterner {
       this.#table[slot] = number + 1;
     }
   }
-}
-
-/** Structurally equal values have equal hashes. */
-function hashJson(value: Json = null): number {
-  if (value === null) return 0x2545f491;
-  if (typeof value === 'boolean') return value ? 0x3c6ef372 : 0x1f83d9ab;
-  if (typeof value === 'number') {
-    return mixHash(0x5be0cd19, Number.isInteger(value) ? value | 0 : Math.fround(value) * 1e6);
-  }
-  if (typeof value === 'string') {
-    let hash = 0x811c9dc5;
-    for (let i = 0; i < value.length; i++) hash = mixHash(hash, value.charCodeAt(i));
-    return hash;
-  }
-  if (isArray(value)) {
-    let hash = 0x6a09e667;
-    for (const element of value) hash = mixHash(hash, hashJson(element));
-    return hash;
-  }
-  // Member order is irrelevant, so the hashes of the members are summed.
-  let sum = 0;
-  for (const key of Object.keys(value)) {
-    sum = (sum + mixHash(hashJson(key), hashJson(value[key] ?? null))) | 0;
-  }
-  return mixHash(0x510e527f, sum);
-}
-
-function mixHash(hash: number, value: number): number {
-  const mixed = Math.imul((hash ^ value) | 0, 0x5bd1e995);
-  return mixed ^ (mixed >>> 15);
-}
-
-function estimateJsonBytes(value: Json): number {
-  if (typeof value === 'string') return 48 + value.length;
-  if (value === null || typeof value !== 'object') return 16;
-  let bytes = 48;
-  if (isArray(value)) {
-    for (const element of value) bytes += estimateJsonBytes(element);
-    return bytes;
-  }
-  for (const key of Object.keys(value)) bytes += 16 + estimateJsonBytes(value[key] ?? null);
-  return bytes;
 }
 
 /** A hash table that caches the next state for each state and operation class. */

@@ -1,6 +1,7 @@
 import type { UnknownReason } from '../../verdict.ts';
 import { CrashedOperationCounter } from './crashed.ts';
 import { ConfigurationCache } from './memo.ts';
+import { STATE_BYTES_ALWAYS_ALLOWED } from '../metered-model.ts';
 import { NONE } from '../numbering.ts';
 import type { StateEffects, SearchProblem } from './problem.ts';
 import { trailToLinearization, layOutEvents, findObservableWrites } from './event-layout.ts';
@@ -214,6 +215,11 @@ export class WglSearch {
     return this.#steps;
   }
 
+  /** The number of operations and cache words that the last slice examined. */
+  get sliceWork(): number {
+    return this.#work;
+  }
+
   /** The memory use in bytes. It may exceed the limit if eviction cannot free enough. */
   get bytes(): number {
     return this.#fixedMemoryBytes() + this.#memo.bytes + (this.#problem.space?.bytes ?? 0);
@@ -264,7 +270,8 @@ export class WglSearch {
     while (this.#result === undefined && this.#steps < until && this.#work < this.#workEnd) {
       if (space !== undefined) {
         if (space.bytesVisited > bytesEnd) break;
-        if ((this.#steps & 0xff) === 0) this.#evictStates();
+        this.#evictStates();
+        if (this.#abortIfOutOfMemory()) break;
       }
       if (this.#depth === 0) {
         this.#result = { type: 'not-linearizable' };
@@ -286,6 +293,10 @@ export class WglSearch {
         this.#enterConfiguration(state, true);
       } else {
         const next = this.#problem.transition(state, candidate);
+        // A crashed operation without an effect on a computed state is never needed.
+        const isIdle =
+          space !== undefined && next === state && candidate >= this.#problem.completed;
+        if (next === NONE || isIdle) continue;
         this.#linearizeOperation(candidate);
         this.#enterConfiguration(next, next === state);
       }
@@ -455,21 +466,22 @@ export class WglSearch {
     return isKnown ? state : 0;
   }
 
-  /** Collects the mutations to try next: one legal mutation of each class. */
+  /** Collects the mutations to try next: one of each class. */
   #collectCandidates(state: number, blocked: number): void {
+    // The model computes a successor, and so its legality, only when the search tries it.
+    const isOnDemand = this.#values === undefined;
     const { isReadOnly, commutesWithConcurrent, classOf, return: returns } = this.#problem;
     const firstReturn = returns[blocked] as number;
     const stamp = ++this.#stamp;
     const begin = this.#candidatesLength;
     for (let word = 0; word < this.#open.length; word++) {
-      if (word > 0 && this.#abortIfOutOfMemory()) return;
       let bits = this.#open[word] as number;
       while (bits !== 0) {
         const bit = bits & -bits;
         bits ^= bit;
         const operation = this.#occupant[32 * word + 31 - Math.clz32(bit)] as number;
         if (isReadOnly[operation] === 1) continue;
-        const isLegal = this.#isLegalInState(state, operation);
+        const isLegal = isOnDemand || this.#isLegalInState(state, operation);
         if (commutesWithConcurrent?.[operation] === 1) {
           // A commuting operation that is illegal now will never become legal.
           this.#candidatesLength = begin;
@@ -484,13 +496,15 @@ export class WglSearch {
       const operation = this.#crashed.nextUnusedOperation(run, firstReturn);
       if (operation === NONE || this.#stampOfClass[classOf[operation] as number] === stamp)
         continue;
-      if (this.#isLegalInState(state, operation) && this.#isCrashedOpUseful(state, operation))
+      if (
+        isOnDemand ||
+        (this.#isLegalInState(state, operation) && this.#isCrashedOpUseful(state, operation))
+      )
         this.#pushCandidate(operation);
-      if (run >= 32 && this.#abortIfOutOfMemory()) return;
     }
   }
 
-  /** Gives up if the states far exceed the memory limit. One step may compute thousands. */
+  /** Gives up if the states far exceed the memory limit. */
   #abortIfOutOfMemory(): boolean {
     const bytes = this.#problem.space?.bytes ?? 0;
     if (bytes <= Math.max(this.#memoryBytesMax, STATE_BYTES_ALWAYS_ALLOWED)) return false;
@@ -678,8 +692,7 @@ export class WglSearch {
    * operation requires the new state or forbids the old one.
    */
   #isCrashedOpUseful(state: number, operation: number): boolean {
-    const values = this.#values;
-    if (values === undefined) return true;
+    const values = this.#values as StateEffects;
     const produced = values.produces[operation] as number;
     if (produced === state) return false;
     return (
@@ -913,8 +926,6 @@ const EXAMINED_OPS_PER_STEP_MAX = 500;
 const STATE_BYTES_PER_STEP_MAX = 32_000;
 /** The work limit of the first step, which runs in the constructor. */
 const FIRST_STEP_EXAMINED_OPS_MAX = 1_000_000;
-/** States of up to this many bytes in total never abort a step, regardless of the memory limit. */
-const STATE_BYTES_ALWAYS_ALLOWED = 2 ** 24;
 const INSERTION_SORT_SIZE_MAX = 256;
 
 /** The maximum number of orders with different final states that are kept as evidence. */

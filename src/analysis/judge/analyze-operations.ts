@@ -28,7 +28,10 @@ export async function analyzeOperations(
   ): Promise<ModelVerdictResult> => {
     const limits = { budgetNs: allowance.leftNs, memoryBytesMax, signal, now, readNs, guard };
     const options = { ...limits, engine, isVerified, explainNs, onProgress, reading, isHinting };
-    const { verdict, remarks, elements } = await judgeHistoryWithModel(modelled, options);
+    const { verdict, remarks, elements } = await judgeHistoryWithModel(modelled, {
+      ...options,
+      modelFile: request.model,
+    });
     const notes = verdict.valid === false && violationNote ? [...remarks, violationNote] : remarks;
     return { type: 'model', interpretation, reading, verdict, remarks: notes, elements };
   };

@@ -6,7 +6,8 @@ import {
   MEMORY_BYTES_MAX,
 } from './analysis-budget.ts';
 import { isModulePath } from '../../lib/module-path.ts';
-import { createWatchCounters, judgeWithCustomModel, startWatchdog } from './custom-model-judge.ts';
+import { judgeWithCustomModel } from './custom-model-judge.ts';
+import { createWatchCounters, startWatchdog } from './model-watchdog.ts';
 import { judgeFile } from './judge.ts';
 import type { LiveProgressCounts, FirstLiveViolation } from './live-judge.ts';
 import type { JudgeVerdict, NonLinearizableKeyReport } from '../../results/verdict.ts';

@@ -1,4 +1,3 @@
-import type { ModelWatch } from '../../../checker/index.ts';
 import { STDIN_PATH } from '../histories/source.ts';
 import { SECOND } from '../../lib/duration.ts';
 import {
@@ -9,6 +8,13 @@ import {
 import type { AnalysisRequest, ModelVerdictResult } from './analysis.ts';
 import { customModelFailureError } from './choose-model.ts';
 import type { JudgeProgress } from './decide-all.ts';
+import {
+  createWatchCounters,
+  MODEL_CALL_TIMEOUT_NS,
+  MODEL_HEAP_MEBIBYTES_MAX,
+  startWatchdog,
+  WATCHDOG_SLOT_INDEXES,
+} from './model-watchdog.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
 /** The protocol of the thread that checks a history with a custom model. */
@@ -32,34 +38,7 @@ export interface CustomModelThreadProtocol extends ThreadProtocol {
   readonly notice: 'interrupt';
 }
 
-/**
- * Indexes into `watch`: the id + 1 of the operation in progress (0 between calls), and a call
- * count.
- */
-const WATCHDOG_SLOT_INDEXES = { operation: 0, calls: 1 } as const;
-
-export function createWatchCounters(): Int32Array {
-  return new Int32Array(new SharedArrayBuffer(8));
-}
-
-/** Writes the calls of a custom model to the counters that `startWatchdog` reads. */
-export function reportModelCalls(watch: Int32Array): ModelWatch {
-  return {
-    enter(operation) {
-      Atomics.store(watch, WATCHDOG_SLOT_INDEXES.operation, operation + 1);
-      Atomics.add(watch, WATCHDOG_SLOT_INDEXES.calls, 1);
-    },
-    leave() {
-      Atomics.store(watch, WATCHDOG_SLOT_INDEXES.operation, 0);
-    },
-  };
-}
-
 const MODEL_THREAD_URL = new URL('./custom-model-thread.ts', import.meta.url);
-/** Models return within microseconds, so a call that takes this long is an infinite loop. */
-const MODEL_CALL_TIMEOUT_NS = 5 * SECOND;
-const WATCHDOG_INTERVAL_MS = 250;
-const HEAP_MEBIBYTES_MAX = 4096;
 
 export interface CustomModelOptions extends Omit<AnalysisRequest, 'now'> {
   /** The time limit for one call of the model. Default 5 s. */
@@ -91,7 +70,7 @@ export async function judgeWithCustomModel(
   await using thread = new WorkerThreadClient<CustomModelThreadProtocol>(MODEL_THREAD_URL, {
     name: 'custom model checker',
     hasStdin: request.paths.includes(STDIN_PATH),
-    heapMebibytesMax: HEAP_MEBIBYTES_MAX,
+    heapMebibytesMax: MODEL_HEAP_MEBIBYTES_MAX,
     onProgress(message) {
       if (message.type === 'read') onRead?.(message.read);
       else onProgress?.(message.progress);
@@ -118,25 +97,4 @@ export async function judgeWithCustomModel(
     clearInterval(guard);
     signal?.removeEventListener('abort', interrupt);
   }
-}
-
-/** Calls `late` when a single call of the model takes longer than the limit. */
-export function startWatchdog(
-  watch: Int32Array,
-  late: () => void,
-  limitNs: number = MODEL_CALL_TIMEOUT_NS,
-): NodeJS.Timeout {
-  let calls = -1;
-  let since = 0;
-  return setInterval(() => {
-    const now = performance.now();
-    const isInCall = Atomics.load(watch, WATCHDOG_SLOT_INDEXES.operation) !== 0;
-    const seen = Atomics.load(watch, WATCHDOG_SLOT_INDEXES.calls);
-    if (!isInCall || seen !== calls) {
-      calls = seen;
-      since = now;
-    } else if ((now - since) * 1e6 > limitNs) {
-      late();
-    }
-  }, WATCHDOG_INTERVAL_MS);
 }

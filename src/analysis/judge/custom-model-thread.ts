@@ -3,7 +3,8 @@ import { assert, defined } from '../../lib/assert.ts';
 import { WorkerRequestServer } from '../../lib/threads/host.ts';
 import { analyzeWithChosenCheck } from './analyze.ts';
 import { loadCheckFile } from './model-file.ts';
-import { reportModelCalls, type CustomModelThreadProtocol } from './custom-model-judge.ts';
+import { reportModelCalls } from './model-watchdog.ts';
+import type { CustomModelThreadProtocol } from './custom-model-judge.ts';
 import type { AnalysisRequest } from './analysis.ts';
 import { checkInvariants, requirePlainRequest } from '../invariants/check.ts';
 import { combineVerdicts } from '../invariants/combine.ts';
@@ -30,6 +31,7 @@ async function checkWithCustomModel({
   const { model: own, rules } = await loadCheckFile(model, watch);
   const request: AnalysisRequest = {
     ...given,
+    model,
     signal: interruption.signal,
     onRead: (read) => reportProgress({ type: 'read', read }),
     onProgress: (progress) => reportProgress({ type: 'decided', progress }),

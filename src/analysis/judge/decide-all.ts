@@ -1,11 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { SMALL_HISTORY_OPS_MAX } from '../../../checker/internal.ts';
-import {
-  GRACE_NS,
-  MODELS,
-  type GroupedColumns,
-  type Model,
-} from '../../../checker/linearizability.ts';
+import { GRACE_NS, type GroupedColumns, type Model } from '../../../checker/linearizability.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { YIELD_INTERVAL_NS } from './analysis-budget.ts';
@@ -37,7 +32,7 @@ export interface JudgeProgress {
 
 export interface WorkerOptions extends Pick<
   PoolOptions,
-  'threads' | 'program' | 'heapMebibytesMax' | 'patienceNs'
+  'threads' | 'modelFile' | 'program' | 'heapMebibytesMax' | 'patienceNs'
 > {
   readonly history: GroupedColumns;
   /** Workers start once the main thread has worked this long and expects as much work again. */
@@ -60,8 +55,12 @@ export interface DecideOptions extends KeyCheckOptions {
 
 /** The minimum work that justifies worker threads: about twice a thread's startup time. */
 const WORKER_START_DELAY_NS = 60 * MILLISECOND;
+/** A worker also has to load and compile a custom model. */
+const CUSTOM_WORKER_START_DELAY_NS = 300 * MILLISECOND;
 /** With fewer keys, the fixed cost of each key adds up to little. */
 const MANY_KEYS_MIN = 1_000;
+/** A slow model must not let one small key starve the others, or block the event loop. */
+const SMALL_KEY_NS_MAX = 50 * MILLISECOND;
 /** The fraction of the time budget for the first round. A lone key gets the entire budget. */
 const FIRST_ROUND_BUDGET_SHARE = 0.25;
 /** A key is retried only if its new time share exceeds the previous one by this factor. */
@@ -172,16 +171,26 @@ class KeyCheckScheduler implements Disposable {
   }
 
   async #checkSmallKeys(): Promise<void> {
-    const { now, deadlineNs, engine } = this.#options;
+    const { now, deadlineNs, memoryBytesMax, engine } = this.#options;
     const model = this.#model;
-    // The steps of a custom model may take any time, and the short search cannot be interrupted.
-    const isBuiltIn = MODELS.get(model.name) === model;
-    if (this.#parts.length < MANY_KEYS_MIN || engine !== undefined || !isBuiltIn) return;
+    // The short search never refutes, so it must leave time for the engines.
+    const endNs = (this.#begin + deadlineNs) / 2;
+    if (this.#parts.length < MANY_KEYS_MIN || engine !== undefined) return;
     for (const [key, part] of this.#parts.entries()) {
       if (part.operations > SMALL_HISTORY_OPS_MAX) continue;
       const time = now();
-      if (time >= deadlineNs || this.#isInterrupted()) break;
-      const proved = checkSmallKey(part.borrowTable?.() ?? part.table(), model, now, this.#options);
+      if (time >= endNs || this.#isInterrupted()) break;
+      const budget = {
+        now,
+        memoryBytesMax,
+        deadlineNs: Math.min(deadlineNs, time + SMALL_KEY_NS_MAX),
+      };
+      const proved = checkSmallKey(
+        part.borrowTable?.() ?? part.table(),
+        model,
+        budget,
+        this.#options,
+      );
       if (proved !== undefined) {
         this.#proved[key] = proved;
         this.#keysDecided++;
@@ -266,7 +275,9 @@ class KeyCheckScheduler implements Disposable {
   /** Whether worker threads would save more time than they take to start. */
   #areWorkersWorthwhile(): boolean {
     const { now, sharing } = this.#options;
-    const afterNs = sharing?.afterNs ?? WORKER_START_DELAY_NS;
+    const isCustom = sharing?.modelFile !== undefined;
+    const afterNs =
+      sharing?.afterNs ?? (isCustom ? CUSTOM_WORKER_START_DELAY_NS : WORKER_START_DELAY_NS);
     const elapsed = now() - this.#begin;
     const left = this.#queue === undefined ? 0 : countUnclaimedOperations(this.#queue);
     if (left === 0 || elapsed < afterNs) return false;

@@ -13,6 +13,7 @@ import {
   type SetElements,
 } from '../../../checker/linearizability.ts';
 import { type InitialStates, readHistory, type ReadHistoryOptions } from '../histories/read.ts';
+import { isModulePath } from '../../lib/module-path.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import {
   type AnalysisLimits,
@@ -46,7 +47,9 @@ export interface JudgeOptions
   /** A model or its name. By default it is inferred from the functions in the history. */
   readonly model?: string | Model | undefined;
   /** The number of worker threads and when to start them. Default: one per additional core. */
-  readonly threads?: Partial<Omit<WorkerOptions, 'history'>> | undefined;
+  readonly threads?: Partial<Omit<WorkerOptions, 'history' | 'modelFile'>> | undefined;
+  /** The file of a custom model. Without it, such a model gets no worker threads. */
+  readonly modelFile?: string | undefined;
   /** Whether to suggest flags that would change the verdict. Default true. */
   readonly isHinting?: boolean | undefined;
   /** Called after each key has been checked. */
@@ -109,11 +112,14 @@ async function judgeHistory(
 ): Promise<VerdictWithNotes> {
   const { now = monotonicNs, budgetNs = DEFAULT_TIME_BUDGET_NS, readNs, reading, signal } = options;
   const { columns, isWhole, isRearranged } = history;
-  // Workers look up the model by name, so only built-in models can use them.
   const isBuiltIn = MODELS.get(model.name) === model;
-  const threads = isBuiltIn
-    ? { threads: availableParallelism() - 1, ...options.threads }
-    : { threads: 0 };
+  // Workers look up a built-in model by its name, and load a custom one from its file.
+  const modelFile =
+    !isBuiltIn && isModulePath(options.modelFile ?? '') ? options.modelFile : undefined;
+  const threads =
+    isBuiltIn || modelFile !== undefined
+      ? { threads: availableParallelism() - 1, modelFile, ...options.threads }
+      : { threads: 0 };
   const isGuessRepeatable = isGuessed && isBuiltIn && recorded === undefined;
   const guess = (its: Columns, states: InitialStates | undefined): Model =>
     guessModel(name, { columns: its }, states);

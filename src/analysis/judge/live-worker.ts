@@ -7,7 +7,7 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { WorkerRequestServer } from '../../lib/threads/host.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { monotonicNs as now, YIELD_INTERVAL_NS } from './analysis-budget.ts';
-import { reportModelCalls } from './custom-model-judge.ts';
+import { reportModelCalls } from './model-watchdog.ts';
 import { LiveJudge } from './live-judge.ts';
 import { loadRunModel } from './model-file.ts';
 import type { LiveThreadProtocol } from './background-judge.ts';

@@ -105,6 +105,7 @@ const OPTIONAL_MODEL_MEMBERS = {
   about: 'string',
   isNondeterministic: 'boolean',
   seesProcess: 'boolean',
+  seesOutput: 'boolean',
   equal: 'function',
   hash: 'function',
   describe: 'function',

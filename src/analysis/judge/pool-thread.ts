@@ -11,12 +11,17 @@ import {
 } from './pool.ts';
 import { checkAndVerifyKey, makeUnsearchedResult, type VerifiedKeyVerdict } from './prove.ts';
 import { restoreSharedHistory } from './shared-history.ts';
+import { reportModelCalls } from './model-watchdog.ts';
+import { showStates } from './shown-states.ts';
 import { isInterrupted, keyTimeBudgetNs, claimNextKey } from './work-queue.ts';
 
 const host = new WorkerRequestServer<PoolThreadProtocol>();
-const { history, busy, lane, model: modelName } = host.data;
+const { history, busy, lane, model: modelName, modelFile, watch } = host.data;
 const grouped = restoreSharedHistory(history);
-const model = defined(MODELS.get(modelName), 'the pool worker received an unknown model name');
+const model =
+  modelFile === undefined
+    ? defined(MODELS.get(modelName), 'the pool worker received an unknown model name')
+    : await (await import('./model-file.ts')).loadModelFile(modelFile, reportModelCalls(watch));
 
 host.serve((task) => {
   const { queue, deadlineNs, lanes } = task;
@@ -43,7 +48,12 @@ function checkQueuedKey(
   const proving = checkAndVerifyKey(table, model, budget, host.data);
   for (;;) {
     const step = proving.next();
-    if (step.done === true) return step.value;
+    if (step.done === true) {
+      const { verdict } = step.value;
+      return verdict.valid === false
+        ? { ...step.value, shownStates: showStates(verdict, model) }
+        : step.value;
+    }
     if (!isInterrupted(queue)) continue;
     const part = { key: table.key, operations: table.size, completions: () => table.completed };
     return makeUnsearchedResult(part, 'interrupted');

@@ -4,6 +4,7 @@ import {
   ThreadLostError,
   type ThreadProtocol,
 } from '../../lib/threads/thread.ts';
+import { createWatchCounters, MODEL_HEAP_MEBIBYTES_MAX, startWatchdog } from './model-watchdog.ts';
 import type { KeyCheckOptions, VerifiedKeyVerdict } from './prove.ts';
 import type { SharedHistory } from './shared-history.ts';
 import type { WorkQueue } from './work-queue.ts';
@@ -13,6 +14,9 @@ export interface PoolThreadProtocol extends ThreadProtocol {
   readonly data: KeyCheckOptions & {
     readonly history: SharedHistory;
     readonly model: string;
+    readonly modelFile: string | undefined;
+    /** The counters that detect a hanging custom model. */
+    readonly watch: Int32Array;
     /** The key that each worker is checking, or `IDLE_WORKER_MARKER`. */
     readonly busy: Int32Array;
     readonly lane: number;
@@ -49,11 +53,13 @@ const INTERRUPTED_GRACE_NS = SECOND;
 export interface PoolOptions extends KeyCheckOptions {
   readonly history: SharedHistory;
   readonly model: string;
+  /** The file from which each worker loads a custom model. */
+  readonly modelFile?: string | undefined;
   readonly threads: number;
   readonly onProved: (key: number, proved: VerifiedKeyVerdict) => void;
   /** The workers' entry module. Tests replace it. */
   readonly program?: URL | undefined;
-  /** The heap limit of each worker. Default 512. */
+  /** The heap limit of each worker. Default 512, or more for a custom model. */
   readonly heapMebibytesMax?: number | undefined;
   /**
    * How long after the deadline (default 30 s) or an interruption (1 s) a worker is considered
@@ -70,22 +76,24 @@ export class CheckerThreadPool implements Disposable {
   readonly #options: PoolOptions;
   readonly #busy: Int32Array;
   readonly #threads: readonly WorkerThreadClient<PoolThreadProtocol>[];
+  readonly #watches: readonly Int32Array[];
   #idle: Promise<unknown> = Promise.resolve();
   /** The keys that exhausted a worker's heap or whose search ignored the deadline. */
   readonly fatalKeys: Map<number, 'memory' | 'time'> = new Map();
 
   constructor(options: PoolOptions) {
     this.#options = options;
-    const { history, model, engine, isVerified, explainNs, onProved, threads } = options;
+    const { history, model, modelFile, engine, isVerified, explainNs, onProved, threads } = options;
     const busy = new Int32Array(new SharedArrayBuffer(4 * threads)).fill(IDLE_WORKER_MARKER);
     this.#busy = busy;
-    this.#threads = Array.from(
-      { length: threads },
-      (_, lane) =>
+    this.#watches = Array.from({ length: threads }, createWatchCounters);
+    const heap = modelFile === undefined ? HEAP_MEBIBYTES_MAX : MODEL_HEAP_MEBIBYTES_MAX;
+    this.#threads = this.#watches.map(
+      (watch, lane) =>
         new WorkerThreadClient(options.program ?? WORKER_MODULE, {
           name: `judge ${lane}`,
-          heapMebibytesMax: options.heapMebibytesMax ?? HEAP_MEBIBYTES_MAX,
-          data: { history, model, engine, isVerified, explainNs, busy, lane },
+          heapMebibytesMax: options.heapMebibytesMax ?? heap,
+          data: { history, model, modelFile, watch, engine, isVerified, explainNs, busy, lane },
           onProgress: ({ key, proved }) => onProved(key, proved),
         }),
     );
@@ -101,6 +109,11 @@ export class CheckerThreadPool implements Disposable {
     const task = { ...work, deadlineNs: sharedClockNs() + leftNs };
     const withinNs = leftNs + (this.#options.patienceNs ?? STUCK_WORKER_GRACE_NS);
     const working = this.#threads.map(async (thread, lane) => {
+      // The caller repeats a call that hangs, and its own watchdog then names the operation.
+      using _watchdog = startWatchdog(
+        this.#watches[lane] as Int32Array,
+        () => void thread[Symbol.asyncDispose](),
+      );
       try {
         await thread.request(task, withinNs);
       } catch (error) {

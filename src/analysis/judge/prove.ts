@@ -14,6 +14,7 @@ import {
 import { findSmallWitness } from '../../../checker/internal.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { StopReason } from './analysis-budget.ts';
+import type { ShownStates } from './shown-states.ts';
 import type { KeyPartition } from './key-partition.ts';
 
 export interface KeyCheckOptions {
@@ -41,6 +42,8 @@ export interface VerifiedKeyVerdict {
   readonly verifyNs: number;
   /** True if the deadline passed before the decision and its evidence were complete. */
   readonly isCutShort: boolean;
+  /** Set by a worker: the states of a custom model have a meaning only in the thread that made them. */
+  readonly shownStates?: ShownStates;
 }
 
 /** Checks one key and replays its witness, yielding between slices of work. */
@@ -59,7 +62,7 @@ export function* checkAndVerifyKey(
       return deadlineNs;
     },
   };
-  const decision = decideKey(table, model, limits, { engine });
+  const decision = decideKey(table, model, limits, { engine, isReplayedByCaller: isVerified });
   let refuted: number | undefined;
   let step = decision.next();
   while (step.done !== true) {
@@ -105,11 +108,12 @@ const DISCARDED_WITNESS = new Int32Array(0);
 export function checkSmallKey(
   table: Table,
   model: Model,
-  now: () => number,
+  budget: Budget,
   { isVerified = true }: KeyCheckOptions,
 ): VerifiedKeyVerdict | undefined {
+  const { now } = budget;
   const begin = now();
-  const witness = findSmallWitness(table, model);
+  const witness = findSmallWitness(table, model, budget);
   if (witness === undefined) return undefined;
   const decided = now();
   const wrong = isVerified ? verifyWitness(table, model, witness) : undefined;

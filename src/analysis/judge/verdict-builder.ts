@@ -74,7 +74,13 @@ export class VerdictBuilder {
     if (verdict.valid === false) {
       if (this.#failures.countIfOmitted(verdict)) return;
       this.#failures.addFailure(
-        buildInvalidKeyReport(verdict, part.table(), this.#reportContext, windows),
+        buildInvalidKeyReport(
+          verdict,
+          part.table(),
+          this.#reportContext,
+          windows,
+          proved.shownStates,
+        ),
       );
     } else if (verdict.valid === 'unknown') {
       this.#addUndecidedKey(part, verdict, verdict.reason);

@@ -6,7 +6,6 @@ import {
   staleSentence,
   type Columns,
   type Counterexample,
-  type Json,
   type KeyVerdict,
   type Model,
   type Operation,
@@ -17,6 +16,7 @@ import {
 import { defined } from '../../lib/assert.ts';
 import { selectStaleReads } from './failure-selection.ts';
 import { findOverlappingFaults } from './faults.ts';
+import { showStates, type ShownStates } from './shown-states.ts';
 import type {
   FaultWindow,
   ReportedCounterexample,
@@ -43,6 +43,7 @@ export function buildInvalidKeyReport(
   table: Table,
   context: ModelAndLineMapper,
   windows: readonly FaultWindow[],
+  shown: ShownStates = showStates(verdict, context.model),
 ): NonLinearizableKeyReport {
   const { columns } = table;
   const { stuck, staleReads, counterexample, writeShortage } = verdict;
@@ -83,7 +84,6 @@ export function buildInvalidKeyReport(
     };
   };
   const form = instantForm(columns);
-  const reported = (state: Json): Json => model.reportState?.(state) ?? state;
   return {
     key: verdict.key ?? null,
     engine: verdict.engine,
@@ -92,7 +92,7 @@ export function buildInvalidKeyReport(
     counterexample:
       counterexample === undefined
         ? null
-        : toReportedCounterexample(counterexample, context, columns),
+        : toReportedCounterexample(counterexample, shown, context, columns),
     ...(writeShortage && {
       writeShortage: toReportedWriteShortage(writeShortage, (each) => report(each).line),
     }),
@@ -102,8 +102,8 @@ export function buildInvalidKeyReport(
       isExact: stuck.isExact,
       placed: stuck.placed,
       lastPlaced: stuck.order.map(reportInOrder),
-      state: reported(stuck.state),
-      states: stuck.states.map(reported),
+      state: shown.state,
+      states: shown.states,
       rejection: stuck.rejection ?? null,
       note: stuck.note ?? null,
       concurrent: stuck.candidates.map(({ operation, isPlaced, rejection }) => ({
@@ -133,7 +133,8 @@ function toReportedWriteShortage(
 
 /** Describes a counterexample's operations, marking those whose results are irrelevant. */
 function toReportedCounterexample(
-  { isMinimal, operations, before }: Counterexample,
+  { isMinimal, operations }: Counterexample,
+  { before }: ShownStates,
   context: ModelAndLineMapper,
   columns: Columns,
 ): ReportedCounterexample {
@@ -149,10 +150,7 @@ function toReportedCounterexample(
   });
   return {
     isMinimal,
-    before:
-      before === undefined
-        ? null
-        : new Phrases(columns).ofModel(model.describeState(before.state), model),
+    before: before === undefined ? null : new Phrases(columns).ofModel(before, model),
     operations: parts,
   };
 }

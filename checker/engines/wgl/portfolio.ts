@@ -1,0 +1,145 @@
+import type { Table } from '../../history/table.ts';
+import type { Model } from '../../models/model.ts';
+import type { Decision, EngineBudget } from '../decision.ts';
+import { BudgetExceededError, MeteredModel } from '../metered-model.ts';
+import { RepairSearch } from '../repair/repair-search.ts';
+import { within, type Slice } from '../run.ts';
+import { SMALL_HISTORY_OPS_MAX } from '../small-search.ts';
+import { compileGenericModel, type SearchProblem } from './problem.ts';
+import { provenPrefixEnd, searchResultToDecision } from './search-result.ts';
+import { unknownDecision } from './slots.ts';
+import { WglSearch } from './wgl.ts';
+
+/** The sizes of a slice: a few milliseconds with a fast model. */
+const EXHAUSTIVE_STEPS_PER_SLICE = 1_000;
+const REPAIR_WORK_PER_SLICE = 4_000;
+/** While both searches run, a slice of the exhaustive one has several parts, and may end after each. */
+const PARTS_PER_SLICE = 100;
+const EXHAUSTIVE_WORK_PER_SLICE_MAX = 20_000;
+/** A step of a fast model costs as much as this many units of `WglSearch.sliceWork`. */
+const EXAMINED_WORDS_PER_WORK = 40;
+
+/** The repair search earns this much work for each event that it gets past. */
+const CREDIT_PER_EVENT = 50;
+/** It can save this much work for an obstacle. That work is lost if the obstacle is a violation. */
+const CREDIT_MAX = { base: 2_000, perCrashedOperation: 500, total: 100_000 } as const;
+/** Its work for each unit of the exhaustive search, depending on which has got further. */
+const REPAIR_SHARE = { ahead: 3, otherwise: 1 / 5 } as const;
+/** Its orders are on the heap, where more of them would mostly feed the garbage collector. */
+const REPAIR_BYTES_MAX = 2 ** 27;
+
+/**
+ * Decides a history whose states the model must compute. `RepairSearch` looks for a witness, and runs
+ * alone while it advances. When it stalls, it takes turns with `WglSearch`, which alone can refute.
+ * The turns are measured in steps, so the clock affects only whether there is a result.
+ */
+export class SearchPortfolio {
+  readonly #table: Table;
+  readonly #budget: EngineBudget;
+  readonly #repairMeter: MeteredModel;
+  readonly #exhaustiveMeter: MeteredModel;
+  readonly #creditMax: number;
+  /** Undefined once it has given up. */
+  #repair: RepairSearch | undefined;
+  #exhaustive: { readonly problem: SearchProblem; readonly search: WglSearch } | undefined;
+  #isExhaustiveOutOfMemory = false;
+  /** The work that the repair search may do before the exhaustive search has its next turn. */
+  #credit: number;
+  #provenRank = 0;
+
+  constructor(table: Table, model: Model, budget: EngineBudget) {
+    this.#table = table;
+    this.#budget = budget;
+    this.#repairMeter = new MeteredModel(model, budget);
+    this.#exhaustiveMeter = new MeteredModel(model, budget);
+    const { base, perCrashedOperation, total } = CREDIT_MAX;
+    this.#creditMax = Math.min(total, base + perCrashedOperation * (table.size - table.completed));
+    // One exhaustive slice decides most small histories, whether or not they are linearizable.
+    this.#credit = table.size <= SMALL_HISTORY_OPS_MAX ? 0 : this.#creditMax;
+    // A counterexample shrinks only through refutations.
+    if (budget.evidence?.purpose === 'minimization') return;
+    const bytesMax = Math.min(budget.memoryBytesMax / 4, REPAIR_BYTES_MAX + 32 * table.size);
+    this.#repair = new RepairSearch(table, this.#repairMeter, bytesMax);
+  }
+
+  *decide(): Generator<Slice, Decision> {
+    const budget = this.#budget;
+    for (;;) {
+      const repair = this.#credit > 0 || this.#isExhaustiveOutOfMemory ? this.#repair : undefined;
+      try {
+        const decision =
+          repair === undefined ? yield* this.#runExhaustive() : this.#runRepair(repair);
+        if (decision !== undefined) return decision;
+      } catch (error) {
+        if (!(error instanceof BudgetExceededError)) throw error;
+        this.#recordProgress();
+        if (error.reason === 'time') return unknownDecision('time', this.#provenRank);
+        if (repair === undefined) this.#abandonExhaustive();
+        else this.#repair = undefined;
+      }
+      if (this.#isExhaustiveOutOfMemory && this.#repair === undefined)
+        return unknownDecision('memory', this.#provenRank);
+      if (budget.now() >= budget.deadlineNs) return unknownDecision('time', this.#provenRank);
+      yield 'running';
+    }
+  }
+
+  #runRepair(repair: RepairSearch): Decision | undefined {
+    const [work, rank] = [this.#repairMeter.work, repair.provenRank];
+    const result = repair.run(REPAIR_WORK_PER_SLICE);
+    if (typeof result === 'object')
+      return { type: 'linearizable', order: result, needsReplay: true };
+    this.#recordProgress();
+    if (result === 'gave-up') this.#repair = undefined;
+    const left = this.#credit - (this.#repairMeter.work - work);
+    const earned = CREDIT_PER_EVENT * (repair.provenRank - rank);
+    this.#credit = Math.max(left, Math.min(this.#creditMax, left + earned));
+    return undefined;
+  }
+
+  *#runExhaustive(): Generator<Slice, Decision | undefined> {
+    const { memoryBytesMax } = this.#budget;
+    const meter = this.#exhaustiveMeter;
+    if (this.#exhaustive === undefined) {
+      const compiled = yield* within(
+        this.#budget,
+        compileGenericModel(this.#table, meter.model, meter),
+      );
+      if (compiled === undefined) throw new BudgetExceededError('time');
+      const problem = compiled.result;
+      this.#exhaustive = { problem, search: new WglSearch(problem, { memoryBytesMax }) };
+    }
+    const { problem, search } = this.#exhaustive;
+    const parts = this.#repair === undefined ? 1 : PARTS_PER_SLICE;
+    let work = 0;
+    for (let part = 0; part < parts && work < EXHAUSTIVE_WORK_PER_SLICE_MAX; part++) {
+      const before = meter.work + search.visitedConfigurationCount;
+      const result = search.runSteps(EXHAUSTIVE_STEPS_PER_SLICE / parts);
+      if (result?.type === 'unknown') throw new BudgetExceededError('memory');
+      if (result !== undefined) return searchResultToDecision(problem, search, result);
+      work +=
+        meter.work +
+        search.visitedConfigurationCount -
+        before +
+        search.sliceWork / EXAMINED_WORDS_PER_WORK;
+    }
+    if (search.bytes > memoryBytesMax) throw new BudgetExceededError('memory');
+    this.#recordProgress();
+    const isRepairAhead = this.#provenRank > provenPrefixEnd(problem, search);
+    this.#credit += work * (isRepairAhead ? REPAIR_SHARE.ahead : REPAIR_SHARE.otherwise);
+    if (search.bytes + (this.#repair?.bytes ?? 0) > memoryBytesMax) this.#repair = undefined;
+    return undefined;
+  }
+
+  #abandonExhaustive(): void {
+    this.#exhaustive = undefined;
+    this.#isExhaustiveOutOfMemory = true;
+  }
+
+  #recordProgress(): void {
+    const exhaustive = this.#exhaustive;
+    const rank =
+      exhaustive === undefined ? 0 : provenPrefixEnd(exhaustive.problem, exhaustive.search);
+    this.#provenRank = Math.max(this.#provenRank, rank, this.#repair?.provenRank ?? 0);
+  }
+}
