@@ -4,6 +4,11 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
+import { isBundleCurrent } from '../../../cli/runtime/bundle-stamp.mjs';
+import { runShellScript } from '../../acceptance/gong.ts';
+import { buildReleaseRows, type CpuRow, measureCpuRow } from './cpu-rows.ts';
+import { buildCustomRows } from './custom/rows.ts';
+import { buildRelease } from './release-ratio.ts';
 import { median } from './measure.ts';
 import { type MeasureOptions, type RowMeasurement, measureRow } from './measure-row.ts';
 import {
@@ -14,11 +19,16 @@ import {
   type SampledBenchmarkRow,
 } from './rows.ts';
 
+const REFERENCE_COMMIT = '945d3a93';
 const HELP = `npm run bench:checker -- [options]
 
   --rows TEXT           run only the rows whose name contains TEXT; "layouts" compares foreign JSON
                         layouts with Gong's own, and exits 1 if one is too slow; "hard" checks ten histories
                         per row, once each, and exits 1 if fewer than eight are decided within 30 s
+                        "custom" measures custom models and nested values, and "release" compares the ordinary
+                        rows with release ${REFERENCE_COMMIT}. Both measure CPU time, and exit 1 if a limit is missed.
+                        A longer start of a name, such as "custom: speed-up, pool", selects single rows
+  --release DIR         a built copy of that release (default: build one)
   --rounds N            fresh processes per row; the median is reported (default 5)
   --seed N              the seed of the histories (default: a new one, which is printed)
   --budget TIME,SIZE    the budget of each check (default 60s,2GiB)
@@ -128,6 +138,31 @@ async function measureHardRow(row: SampledBenchmarkRow, options: MeasureOptions)
   return wrong === 0 && decided.length >= HARD_DECIDED_SHARE_MIN * results.length;
 }
 
+/** Prints the result of each row. Returns whether all rows meet their limits. */
+async function measureCpuRows(
+  selected: readonly CpuRow[],
+  options: MeasureOptions,
+  releaseDirectory: string | undefined,
+): Promise<boolean> {
+  const id = `bench-checker-${process.pid}`;
+  if (!isBundleCurrent(ROOT)) await runShellScript('npm run build', ROOT, id);
+  let release = releaseDirectory && path.resolve(releaseDirectory, 'src/cli/gong.mjs');
+  const provideRelease = async (): Promise<string> =>
+    (release ??= await buildRelease(
+      REFERENCE_COMMIT,
+      await mkdtemp(path.join(options.directory, 'release-')),
+      id,
+    ));
+  print(`CPU time of whole processes, as medians of ${options.rounds} runs in turns.`);
+  let areAllMet = true;
+  for (const row of selected) {
+    const { text, isMet } = await measureCpuRow(row, { ...options, provideRelease });
+    print(`${row.name}${isMet === undefined ? '' : isMet ? ': met' : ': MISSED'}\n  ${text}`);
+    if (isMet === false) areAllMet = false;
+  }
+  return areAllMet;
+}
+
 const { values } = parseArgs({
   options: {
     rows: { type: 'string', default: '' },
@@ -135,6 +170,7 @@ const { values } = parseArgs({
     seed: { type: 'string', default: String(randomInt(1, 1e9)) },
     budget: { type: 'string', default: '60s,2GiB' },
     against: { type: 'string' },
+    release: { type: 'string' },
     save: { type: 'boolean', default: false },
     list: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -152,12 +188,16 @@ const all =
     : [...buildBenchmarkRows(seed), ...buildJsonFieldOrderRows(seed)];
 const rows = all.filter(({ name }) => name.includes(values.rows));
 const hardRows = buildHardRows(seed).filter(({ name }) => name.includes(values.rows));
-if (rows.length + hardRows.length === 0) {
+const cpuRows = [
+  ...(values.rows.startsWith('custom') ? await buildCustomRows(seed) : []),
+  ...(values.rows.startsWith('release') ? buildReleaseRows(seed, values.budget) : []),
+].filter(({ name }) => name.startsWith(values.rows));
+if (rows.length + hardRows.length + cpuRows.length === 0) {
   print(`no row has "${values.rows}" in its name; --list prints them`);
   process.exit(64);
 }
 if (values.list) {
-  for (const { name } of [...rows, ...hardRows]) print(name);
+  for (const { name } of [...rows, ...hardRows, ...cpuRows]) print(name);
   process.exit(0);
 }
 const before = await readBaseline();
@@ -190,6 +230,8 @@ try {
     print(formatLine(formatRowCells(row, one, before.get(row.name))));
   }
   for (const row of hardRows) if (!(await measureHardRow(row, options))) process.exitCode = 1;
+  if (cpuRows.length > 0 && !(await measureCpuRows(cpuRows, options, values.release)))
+    process.exitCode = 1;
 } finally {
   await remove();
 }

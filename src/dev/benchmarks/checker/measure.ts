@@ -13,9 +13,13 @@ export interface ProcessOutputAndUsage {
 }
 
 export function writeGeneratedHistory(options: HistoryOptions, file: string): void {
+  writeChunks(generateHistory(options), file);
+}
+
+export function writeChunks(chunks: Iterable<string>, file: string): void {
   const descriptor = openSync(file, 'w');
   try {
-    for (const text of generateHistory(options)) writeSync(descriptor, text);
+    for (const text of chunks) writeSync(descriptor, text);
   } finally {
     closeSync(descriptor);
   }

@@ -16,6 +16,13 @@ const ROUNDS = 3;
 /** Each check is suspended for half of this time. */
 const BUDGET = '120s,2GiB';
 
+/** Builds a commit in an empty directory, and returns its entry point. */
+export async function buildRelease(commit: string, directory: string, id: string): Promise<string> {
+  await extractCommit(commit, directory, id);
+  await runShellScript('npm run build', directory, id);
+  return path.join(directory, path.relative(ROOT, GONG_PROGRAM));
+}
+
 /** Yields the duration of each row's check, relative to that of a release in the same seconds. */
 export async function* measureAgainstRelease(
   rows: readonly CheckerBenchmarkCase[],
@@ -24,9 +31,7 @@ export async function* measureAgainstRelease(
 ): AsyncGenerator<{ readonly name: string; readonly ratio: number }> {
   if (rows.length === 0) return;
   await using checkout = await createTempDirectory();
-  await extractCommit(commit, checkout.path, id);
-  await runShellScript('npm run build', checkout.path, id);
-  const released = path.join(checkout.path, path.relative(ROOT, GONG_PROGRAM));
+  const released = await buildRelease(commit, checkout.path, id);
   const file = path.join(checkout.path, 'history');
   for (const row of rows) {
     writeGeneratedHistory(row.options, file);
