@@ -82,14 +82,15 @@ export class ModelRunner<State> {
     const unchanged: Json[] = [];
     let changed: StateSet | undefined;
     for (const state of states) {
-      const outcomes = this.#listOutcomes(state, operation);
-      for (const outcome of outcomes) {
+      let accepted = 0;
+      for (const outcome of this.#listOutcomes(state, operation)) {
         if (!this.#matches(outcome, operation)) continue;
         const after = this.#accept(outcome, state, operation);
+        accepted++;
         if (after !== state) (changed ??= new StateSet()).add(after);
         else if (unchanged.at(-1) !== state) unchanged.push(state);
       }
-      meter?.count(Math.max(1, outcomes.length), changed?.bytes ?? 0);
+      meter?.count(Math.max(1, accepted), changed?.bytes ?? 0);
     }
     if (changed !== undefined) for (const state of unchanged) changed.add(state);
     const next = changed?.toList() ?? (unchanged.length === states.length ? states : unchanged);

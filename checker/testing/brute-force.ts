@@ -7,13 +7,13 @@ import { referenceModel } from './reference-models.ts';
  * few dozen operations by a few clients feasible.
  *
  * @param operations - the history of one object, in invocation order
- * @param model - the model name. The default covers the registers and kv.
+ * @param model - a model or its name. The default covers the registers and kv.
  */
 export function isLinearizableByBruteForce(
   operations: readonly Operation[],
-  model = 'register',
+  model: string | Pick<ReturnType<typeof referenceModel>, 'initial' | 'apply'> = 'register',
 ): boolean {
-  const { initial, apply } = referenceModel(model);
+  const { initial, apply } = typeof model === 'string' ? referenceModel(model) : model;
   const byReturn = [...operations.entries()]
     .filter(([, { outcome }]) => outcome === 'ok')
     .sort(([, a], [, b]) => a.return - b.return);

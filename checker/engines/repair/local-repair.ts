@@ -6,7 +6,7 @@ import type { OrderTree, PartialOrder } from './order-tree.ts';
 /** The less often a change helps, the higher its price. The prices affect only the speed. */
 const PRICES = {
   /** Appending an open operation to a dead end, or inserting it before an earlier step. */
-  appendOpen: 2.3,
+  appendOpen: 0.6,
   insertOpen: 1.5,
   insertCrashed: 6.5,
   /** Omitting a step that was not due, or replacing a crashed operation with another. */

@@ -1,6 +1,7 @@
 import { PROMPT_AGE_MAX, type Attempt } from './attempt.ts';
 import { BestFirstAttempt } from './best-first.ts';
 import { LocalRepair } from './local-repair.ts';
+import { SingleCure } from './single-cure.ts';
 import type { OrderTree, PartialOrder } from './order-tree.ts';
 
 /** An attempt, and the work that it may do before the next one gets a turn. */
@@ -14,11 +15,12 @@ const PRICE_SCALES_BY_ROUND = [1, 0.5, 2, 1, 0.5, 2, 1, 0.25, 4, 1];
 const FIRST_ROUND_WORK = 3_000;
 const DISTANCE_PRICE = 3;
 const PATIENCE = { initial: 1_500, min: 1_000, max: 20_000, factor: 1.5 } as const;
+const CURE_DELAY = { initial: 300, min: 30, max: 20_000 } as const;
 const LATE_PRICE = { initial: 14, min: 1, max: 30, step: 3 } as const;
 
 /**
  * Chooses the attempts at each obstacle. No order of exploration suits all models, so a local repair
- * takes turns with other attempts, and two of its parameters follow what has helped before.
+ * takes turns with other attempts, and the parameters follow what has helped before.
  */
 export class Tactics {
   readonly #tree: OrderTree;
@@ -29,6 +31,8 @@ export class Tactics {
    * other models, such an operation only hides a wrong guess for a while.
    */
   #latePrice: number = LATE_PRICE.initial;
+  /** The work before the turn of `SingleCure`. It has no turn if this exceeds the patience. */
+  #cureDelay: number = CURE_DELAY.initial;
   /** The local repair that is resumed in each round. */
   #main: Attempt | undefined;
   #isFirstTurn = true;
@@ -53,18 +57,21 @@ export class Tactics {
       new LocalRepair(tree, path, { distance, late });
     this.#main = repair(DISTANCE_PRICE, this.#latePrice);
     this.#isFirstTurn = true;
-    yield { attempt: this.#main, work: this.#patience };
+    if (tree.hasCrashed && this.#cureDelay < this.#patience) {
+      yield { attempt: this.#main, work: this.#cureDelay };
+      yield { attempt: new SingleCure(tree, path.at(-1) as PartialOrder), work: Infinity };
+      this.#cureDelay *= 1.3;
+    }
+    if (this.#main !== undefined) yield { attempt: this.#main, work: this.#patience };
     this.#isFirstTurn = false;
     for (const [round, scale] of PRICE_SCALES_BY_ROUND.entries()) {
       const work = FIRST_ROUND_WORK * 2 ** round;
       const redo = (steps: number, crashed: number, ageMax: number): Attempt => {
-        const start = path[
-          Math.max(0, path.length - Math.round(steps * 1.5 ** round))
-        ] as PartialOrder;
+        const start = path[Math.max(0, path.length - steps * 2 ** round)] as PartialOrder;
         const options = { choice: 3 * scale, crashed: crashed * scale, ageMax };
         return new BestFirstAttempt(tree, start, path.at(-1) as PartialOrder, options);
       };
-      yield { attempt: redo(24, 6, PROMPT_AGE_MAX), work };
+      yield { attempt: redo(24, 6, PROMPT_AGE_MAX), work: 2 * work };
       if (this.#main !== undefined)
         yield { attempt: this.#main, work: this.#patience * 2 ** (round + 1) };
       yield { attempt: repair(1.2 * scale, Infinity), work };
@@ -72,7 +79,7 @@ export class Tactics {
       yield { attempt: repair(DISTANCE_PRICE / scale, LATE_PRICE.min), work: work / 2 };
       if (round === 0) continue;
       yield {
-        attempt: round % 2 === 0 ? redo(40, 16, Infinity) : redo(100, 8, PROMPT_AGE_MAX),
+        attempt: round % 2 === 0 ? redo(16, 16, Infinity) : redo(8, 8, PROMPT_AGE_MAX),
         work,
       };
     }
@@ -89,7 +96,8 @@ export class Tactics {
       this.#patience = clamp(this.#patience * factor, PATIENCE);
     }
     const gain = this.#countLate(added) - this.#countLate(removed);
-    if (gain !== 0)
+    if (gain !== 0) this.#cureDelay = clamp(this.#cureDelay * (gain > 0 ? 0.6 : 10), CURE_DELAY);
+    if (gain !== 0 && !(attempt instanceof SingleCure))
       this.#latePrice = clamp(this.#latePrice + LATE_PRICE.step * (gain > 0 ? -1 : 2), LATE_PRICE);
     this.#main = undefined;
   }

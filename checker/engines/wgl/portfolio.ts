@@ -25,7 +25,10 @@ const CREDIT_PER_EVENT = 50;
 const CREDIT_MAX = { base: 2_000, perCrashedOperation: 500, total: 100_000 } as const;
 /** Its work for each unit of the exhaustive search, depending on which has got further. */
 const REPAIR_SHARE = { ahead: 3, otherwise: 1 / 5 } as const;
-/** Its orders are on the heap, where more of them would mostly feed the garbage collector. */
+/** The work that the exhaustive search may do first where it is likely to succeed. */
+const HEAD_START_PER_OPERATION = 100;
+const SHORT_HISTORY_OPS_MAX = 500;
+/** The orders of the repair search are on the heap, where more of them would mostly feed the garbage collector. */
 const REPAIR_BYTES_MAX = 2 ** 27;
 
 /**
@@ -54,8 +57,12 @@ export class SearchPortfolio {
     this.#exhaustiveMeter = new MeteredModel(model, budget);
     const { base, perCrashedOperation, total } = CREDIT_MAX;
     this.#creditMax = Math.min(total, base + perCrashedOperation * (table.size - table.completed));
-    // One exhaustive slice decides most small histories, whether or not they are linearizable.
-    this.#credit = table.size <= SMALL_HISTORY_OPS_MAX ? 0 : this.#creditMax;
+    // The exhaustive search soon decides a short history, or a prefix of one that it has refuted.
+    const isShort =
+      table.size <=
+      (table.completed === table.size ? SHORT_HISTORY_OPS_MAX : SMALL_HISTORY_OPS_MAX);
+    const headStart = HEAD_START_PER_OPERATION * table.size * REPAIR_SHARE.otherwise;
+    this.#credit = isShort || budget.evidence !== undefined ? -headStart : this.#creditMax;
     // A counterexample shrinks only through refutations.
     if (budget.evidence?.purpose === 'minimization') return;
     const bytesMax = Math.min(budget.memoryBytesMax / 4, REPAIR_BYTES_MAX + 32 * table.size);
@@ -125,7 +132,10 @@ export class SearchPortfolio {
     }
     if (search.bytes > memoryBytesMax) throw new BudgetExceededError('memory');
     this.#recordProgress();
-    const isRepairAhead = this.#provenRank > provenPrefixEnd(problem, search);
+    // Without crashed operations, the exhaustive search usually catches up soon.
+    const isRepairAhead =
+      this.#table.completed < this.#table.size &&
+      this.#provenRank > provenPrefixEnd(problem, search);
     this.#credit += work * (isRepairAhead ? REPAIR_SHARE.ahead : REPAIR_SHARE.otherwise);
     if (search.bytes + (this.#repair?.bytes ?? 0) > memoryBytesMax) this.#repair = undefined;
     return undefined;

@@ -95,6 +95,7 @@ export class WglSearch {
   readonly #memo: ConfigurationCache;
   readonly #memoryBytesMax: number;
   #spaceBytesMax: number;
+  #nextMemoryCheck = 0;
 
   readonly #events: Int32Array;
   readonly #slotOf: Int32Array;
@@ -270,8 +271,11 @@ export class WglSearch {
     while (this.#result === undefined && this.#steps < until && this.#work < this.#workEnd) {
       if (space !== undefined) {
         if (space.bytesVisited > bytesEnd) break;
-        this.#evictStates();
-        if (this.#abortIfOutOfMemory()) break;
+        if (space.bytesVisited >= this.#nextMemoryCheck) {
+          this.#nextMemoryCheck = space.bytesVisited + STATE_BYTES_PER_MEMORY_CHECK;
+          this.#evictStates();
+          if (this.#abortIfOutOfMemory()) break;
+        }
       }
       if (this.#depth === 0) {
         this.#result = { type: 'not-linearizable' };
@@ -293,10 +297,7 @@ export class WglSearch {
         this.#enterConfiguration(state, true);
       } else {
         const next = this.#problem.transition(state, candidate);
-        // A crashed operation without an effect on a computed state is never needed.
-        const isIdle =
-          space !== undefined && next === state && candidate >= this.#problem.completed;
-        if (next === NONE || isIdle) continue;
+        if (next === NONE) continue;
         this.#linearizeOperation(candidate);
         this.#enterConfiguration(next, next === state);
       }
@@ -924,6 +925,7 @@ function doubleCapacity(array: Int32Array): Int32Array {
 /** A slice ends early if its steps average more work, or larger states, than these limits. */
 const EXAMINED_OPS_PER_STEP_MAX = 500;
 const STATE_BYTES_PER_STEP_MAX = 32_000;
+const STATE_BYTES_PER_MEMORY_CHECK = 4_000;
 /** The work limit of the first step, which runs in the constructor. */
 const FIRST_STEP_EXAMINED_OPS_MAX = 1_000_000;
 const INSERTION_SORT_SIZE_MAX = 256;

@@ -1,4 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { monotonicNs as now } from './analysis-budget.ts';
@@ -56,6 +57,20 @@ test('pool workers reach the same verified verdicts as the main thread', async (
   const valid = [...answers.values()].filter(({ verdict }) => verdict.valid === true);
   expect(valid.every(({ isVerified }) => isVerified)).toBe(true);
   expect(valid.length).toBe(INVALID_HISTORY.parts.length - 1);
+});
+
+test('pool workers load a custom model, and send its states in the form of reports', async () => {
+  const plant = { kind: 'stale-read', at: 0.6 } as const;
+  const history = generateKeyedHistory({ ...KEYED, model: 'register', plant });
+  const modelFile = fileURLToPath(new URL('./testdata/boxed-register.ts', import.meta.url));
+  const { pool, answers, begin } = setUpPool(history, { modelFile });
+  using _pool = pool;
+  begin(1_000 * SECOND);
+  await pool.waitUntilIdle();
+  expect(answers.size).toBe(history.parts.length);
+  expect([...answers.values()].filter(({ isVerified }) => !isVerified)).toMatchObject([
+    { verdict: { valid: false }, shownStates: { state: [expect.stringMatching(/^box of \d+$/)] } },
+  ]);
 });
 
 test('pool workers use the requested engine and skip verification on request', async () => {
