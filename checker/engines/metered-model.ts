@@ -20,7 +20,8 @@ const WORK_PER_DEADLINE_CHECK = 16;
 
 /**
  * Runs the steps of a model within a budget, and counts them. One step of a custom model may take
- * any time, so a search cannot wait for the end of its slice to read the clock.
+ * any time, so a search cannot wait for the end of its slice to read the clock. Such a model calls
+ * `count`. For the others, the clock is read once per slice, which simulated clocks rely on.
  */
 export class MeteredModel implements StepMeter {
   readonly model: Model;
@@ -37,7 +38,7 @@ export class MeteredModel implements StepMeter {
 
   /** @throws BudgetExceededError */
   step(state: Json, operation: Operation): Json | typeof REJECTED {
-    this.count(1, 0);
+    this.work++;
     return this.model.step(state, operation, this);
   }
 

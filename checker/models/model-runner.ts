@@ -66,7 +66,12 @@ export class ModelRunner<State> {
   }
 
   /** `Model.step` for a deterministic model. */
-  stepState(state: Json, operation: Operation): Json | typeof REJECTED {
+  stepState(
+    state: Json,
+    operation: Operation,
+    meter: StepMeter | undefined,
+  ): Json | typeof REJECTED {
+    meter?.count(0, 0);
     const outcome = this.#listOutcomes(state, operation)[0];
     return outcome !== undefined && this.#matches(outcome, operation)
       ? this.#accept(outcome, state, operation)

@@ -117,7 +117,7 @@ export interface Model {
   explainRejection(state: Json, operation: Operation): string;
 }
 
-/** Measures a step of a nondeterministic model, which may compute millions of outcomes. */
+/** Measures a step of a custom model, which may be slow or compute millions of outcomes. */
 export interface StepMeter {
   /** The number of states in which the object may be after the step. The model sets it. */
   possibleStates: number;

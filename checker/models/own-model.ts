@@ -37,7 +37,7 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_W
         ? undefined
         : unknownFunctionMessage(own.name, own.functions, operation),
     step: isDeterministic
-      ? (state, operation) => runner.stepState(state, operation)
+      ? (state, operation, meter) => runner.stepState(state, operation, meter)
       : (state, operation, meter) => runner.stepStates(state as readonly Json[], operation, meter),
     // In a nondeterministic model, a completed read narrows the set of possible states.
     isReadOnly: (operation) =>

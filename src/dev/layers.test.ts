@@ -146,6 +146,7 @@ test('every source file is imported, started by its path, or a test', () => {
       !file.endsWith('.test.ts') &&
       !file.includes('/testdata/') &&
       !/^src\/dev\/(acceptance\/scenarios|benchmarks\/limits)\//.test(file) &&
+      !/^src\/dev\/benchmarks\/checker\/custom\/(models|stores)\//.test(file) &&
       !starters.some((text) => text.includes(file)),
   );
   expect(dead).toEqual([]);

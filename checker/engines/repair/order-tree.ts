@@ -67,6 +67,8 @@ export class OrderTree {
   #oldBytes = 0;
   #bytesPerState = 0;
   #created = 0;
+  /** The estimated total size of the states so far. */
+  bytesComputed = 0;
 
   constructor(table: Table, metered: MeteredModel, cacheBytesMax: number) {
     this.#table = table;
@@ -189,6 +191,7 @@ export class OrderTree {
     }
     if (this.#created++ % STATES_PER_SIZE_SAMPLE === 0)
       this.#bytesPerState = Math.ceil(new StateDigest(state).bytes / possibleStates);
+    this.bytesComputed += this.#bytesPerState * possibleStates;
     const depth = parent === undefined ? 0 : parent.depth + 1;
     const used = parent === undefined ? NO_ROWS : this.#markUsed(parent.used, row);
     const isCheckpoint = depth % CHECKPOINT_INTERVAL === 0;

@@ -7,6 +7,8 @@ import { Tactics, type Turn } from './tactics.ts';
 
 const STATE_CACHE_BYTES_MAX = 2 ** 24;
 const PATH_BYTES_MAX = 2 ** 24;
+/** A slice ends early if its states are larger on average. */
+const STATE_BYTES_PER_WORK_MAX = 8_000;
 
 /**
  * A search for a witness. It keeps one legal order, the *path*, and appends each operation when it
@@ -52,7 +54,9 @@ export class RepairSearch {
   run(work: number): Int32Array | 'gave-up' | undefined {
     const metered = this.#metered;
     if (this.#path.length === 0) this.#append(this.#tree.createRoot());
-    for (const end = metered.work + work; metered.work < end; metered.count(1, 0)) {
+    const bytesEnd = this.#tree.bytesComputed + work * STATE_BYTES_PER_WORK_MAX;
+    for (const end = metered.work + work; metered.work < end; metered.work++) {
+      if (this.#tree.bytesComputed > bytesEnd) break;
       const last = this.#path.at(-1) as PartialOrder;
       if (this.#attempt !== undefined) {
         this.#continueAttempt(this.#attempt);

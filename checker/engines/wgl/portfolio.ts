@@ -58,11 +58,15 @@ export class SearchPortfolio {
     const { base, perCrashedOperation, total } = CREDIT_MAX;
     this.#creditMax = Math.min(total, base + perCrashedOperation * (table.size - table.completed));
     // The exhaustive search soon decides a short history, or a prefix of one that it has refuted.
+    // It is also the only one that folds states.
     const isShort =
       table.size <=
       (table.completed === table.size ? SHORT_HISTORY_OPS_MAX : SMALL_HISTORY_OPS_MAX);
     const headStart = HEAD_START_PER_OPERATION * table.size * REPAIR_SHARE.otherwise;
-    this.#credit = isShort || budget.evidence !== undefined ? -headStart : this.#creditMax;
+    this.#credit =
+      isShort || budget.evidence !== undefined || model.folding !== undefined
+        ? -headStart
+        : this.#creditMax;
     // A counterexample shrinks only through refutations.
     if (budget.evidence?.purpose === 'minimization') return;
     const bytesMax = Math.min(budget.memoryBytesMax / 4, REPAIR_BYTES_MAX + 32 * table.size);
