@@ -173,8 +173,7 @@ class KeyCheckScheduler implements Disposable {
   async #checkSmallKeys(): Promise<void> {
     const { now, deadlineNs, memoryBytesMax, engine } = this.#options;
     const model = this.#model;
-    // The short search never refutes, so it must leave time for the engines.
-    const endNs = (this.#begin + deadlineNs) / 2;
+    let endNs = deadlineNs;
     if (this.#parts.length < MANY_KEYS_MIN || engine !== undefined) return;
     for (const [key, part] of this.#parts.entries()) {
       if (part.operations > SMALL_HISTORY_OPS_MAX) continue;
@@ -194,6 +193,9 @@ class KeyCheckScheduler implements Disposable {
       if (proved !== undefined) {
         this.#proved[key] = proved;
         this.#keysDecided++;
+      } else {
+        // The key may have a violation, so the engines need some of the time.
+        endNs = (this.#begin + deadlineNs) / 2;
       }
       if (time < this.#yieldAtNs) continue;
       this.#reportProgress();
