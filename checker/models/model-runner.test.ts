@@ -65,7 +65,7 @@ test('the library replays the witness of the repair search', () => {
     initial: 0,
     step: (last) => [{ state: last + 1, output: ++calls }],
   };
-  expect(() => check(own, COUNTING)).toThrow('the witness does not replay');
+  expect(() => check(own, [...COUNTING, undefined])).toThrow('the witness does not replay');
 });
 
 const judging: OwnModel<number> = {

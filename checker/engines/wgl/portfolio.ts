@@ -57,16 +57,8 @@ export class SearchPortfolio {
     this.#exhaustiveMeter = new MeteredModel(model, budget);
     const { base, perCrashedOperation, total } = CREDIT_MAX;
     this.#creditMax = Math.min(total, base + perCrashedOperation * (table.size - table.completed));
-    // The exhaustive search soon decides a short history, or a prefix of one that it has refuted.
-    // It is also the only one that folds states.
-    const isShort =
-      table.size <=
-      (table.completed === table.size ? SHORT_HISTORY_OPS_MAX : SMALL_HISTORY_OPS_MAX);
     const headStart = HEAD_START_PER_OPERATION * table.size * REPAIR_SHARE.otherwise;
-    this.#credit =
-      isShort || budget.evidence !== undefined || model.folding !== undefined
-        ? -headStart
-        : this.#creditMax;
+    this.#credit = favorsExhaustiveSearch(table, model, budget) ? -headStart : this.#creditMax;
     // A counterexample shrinks only through refutations.
     if (budget.evidence?.purpose === 'minimization') return;
     const bytesMax = Math.min(budget.memoryBytesMax / 4, REPAIR_BYTES_MAX + 32 * table.size);
@@ -156,4 +148,17 @@ export class SearchPortfolio {
       exhaustive === undefined ? 0 : provenPrefixEnd(exhaustive.problem, exhaustive.search);
     this.#provenRank = Math.max(this.#provenRank, rank, this.#repair?.provenRank ?? 0);
   }
+}
+
+/** Whether the exhaustive search is likely to decide as soon as the repair search finds a witness. */
+function favorsExhaustiveSearch(
+  { size, completed }: Table,
+  model: Model,
+  budget: EngineBudget,
+): boolean {
+  // It has already got through the prefixes of a history that it refuted, and only it folds states.
+  if (budget.evidence !== undefined || model.folding !== undefined) return true;
+  if (completed < size) return size <= SMALL_HISTORY_OPS_MAX;
+  // It hashes every state, which costs little for a number or a string.
+  return size <= SHORT_HISTORY_OPS_MAX || typeof model.initial !== 'object';
 }

@@ -96,7 +96,8 @@ test('keys not checked before the deadline are unknown, even small ones', async 
   const { model, now } = withStepClock(modelNamed('register'));
   const proved = await decideAllKeys(parts, model, { ...UNLIMITED, now, deadlineNs: GRACE_NS });
   const valid = proved.filter(({ verdict }) => verdict.valid === true);
-  expect(valid).toHaveLength((2 * GRACE_NS) / MILLISECOND);
+  // Until the deadline, the short search needs two steps per key. An engine then needs only the replay.
+  expect(valid).toHaveLength((GRACE_NS / 2 + GRACE_NS) / MILLISECOND);
   expect(proved.at(-1)?.verdict).toMatchObject({ valid: 'unknown', reason: 'time' });
 });
 
