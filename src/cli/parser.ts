@@ -4,6 +4,7 @@ import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { usageError } from '../lib/failure-message.ts';
 import { addLayeredHelp } from './help/layered-help.ts';
 import { printFatalError, expectJson } from './output.ts';
+import { findSynonym } from './synonyms.ts';
 
 /**
  * Parses a command line, runs its command, and returns the exit code. It prints every error.
@@ -26,28 +27,38 @@ export async function parseAndRun(
   // If the command line cannot be parsed, the word alone asks for JSON.
   expectJson(argv.includes('--json'));
   program.hook('preAction', (_, command) => expectJson(command.getOptionValue('json') === true));
+  let current = program;
+  program.hook('preSubcommand', (_, command) => void (current = command));
   try {
     const args = await define(program, (exit) => (code = exit));
     addLayeredHelp(program);
     await program.parseAsync([...args], { from: 'user' });
     return code;
   } catch (error) {
-    if (error instanceof CommanderError) return reportParserExit(error);
+    if (error instanceof CommanderError) return reportParserExit(error, current);
     return printFatalError(error, argv.includes('--verbose'));
   }
 }
 
 /** `--help` and `--version` exit with 0. Every other parser error is a usage error. */
-function reportParserExit(error: CommanderError): ExitCode {
+function reportParserExit(error: CommanderError, command: Command): ExitCode {
   if (error.exitCode === 0) return EXIT.pass;
   // Without a command, commander prints the help and reports an error.
   if (error.code === 'commander.help') return EXIT.usage;
   return printFatalError(
     usageError({
       code: 'GONG-E061',
-      what: error.message.replace(/^error: /, ''),
+      what: describeParserError(error, command),
       why: 'the command line has an unknown command or option, or a missing or invalid argument',
       fix: "run gong --help to list the commands, or gong COMMAND --help to list a command's options",
     }),
   );
+}
+
+function describeParserError(error: CommanderError, command: Command): string {
+  const message = error.message.replace(/^error: /, '');
+  // Commander has the unknown word only in its message.
+  const [line, word = ''] = /^unknown (?:option|command) '([^'=]+).*/.exec(message) ?? [];
+  const synonym = findSynonym(command, word);
+  return synonym === undefined ? message : `${line}\n(Did you mean ${synonym}?)`;
 }

@@ -17,7 +17,7 @@ test.each([...TARGETS.keys()].filter((name) => name !== 'kubernetes'))(
     const config = await readRunConfig({ ...FLAGS, target, endpoints });
     const { keyPrefix = '' } = config;
     expect(findRunPrefix(`${keyPrefix}k1`)).toBe(keyPrefix);
-    expect(describePlan(config, false)).toMatch(
+    expect(describePlan(config, { dryRun: false })).toMatch(
       new RegExp(`\n  writes .*${keyPrefix}.*; the keys stay until gong remove-keys`),
     );
   },

@@ -33,17 +33,17 @@ test.each([
 
 test('with --pods, --kubeconfig names the cluster of the pods, for any target', async () => {
   const config = await read({ pods: 'a,b,c/etcd', kubeconfig: 'my config', namespace: 'store' });
-  expect(describePlan(config, true, undefined)).toContain(
+  expect(describePlan(config, { dryRun: true })).toContain(
     "kubectl '--kubeconfig=my config' --namespace=store delete pod c ",
   );
 });
 
 test('a dry run prints the commands, with the names as text', async () => {
   const config = await read({ ssh: 'a,b,$(c)', sshUnit: "it's@{index}" });
-  const plan = describePlan(config, true, undefined);
+  const plan = describePlan(config, { dryRun: true });
   expect(plan).toContain("-- '$(c)' ");
   expect(plan).toContain(String.raw`--job-mode=ignore-dependencies -- 'it'\''s@3' `);
-  expect(describePlan(config, false, undefined)).not.toContain('systemctl');
+  expect(describePlan(config, { dryRun: false })).not.toContain('systemctl');
 });
 
 test('hunts and audits inject only the named faults', async () => {

@@ -104,7 +104,7 @@ type RunInputs = Omit<ManifestInputs, 'startedAt'>;
 /** The defect banner is not wrapped, so that its command can be copied. */
 async function formatPlan(config: RunConfig, { flags, argv }: RunInputs): Promise<EventText> {
   const disk = await forecastHistorySize(config, flags.resultsDir);
-  const plan = describePlan(config, flags.dryRun === true, disk);
+  const plan = describePlan(config, flags, disk);
   return (stream) => formatPlantedBugWarning(config, argv) + formatForTerminal(plan, stream);
 }
 

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
+import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 import { SECOND } from '../../lib/duration.ts';
+import { performRun } from './run.ts';
 import { describeFaults } from './text.ts';
 
 const plan = (count: number): readonly PlannedFault[] =>
@@ -11,6 +13,16 @@ const plan = (count: number): readonly PlannedFault[] =>
     durationNs: SECOND,
     seed: String(i),
   }));
+
+test.each([
+  ['run --dry-run --budget 5m', true],
+  ['run --dry-run --budget 60s', true],
+  ['run --dry-run', false],
+])('the plan of gong %s explains --budget: %s', async (line, isExplained) => {
+  const { exit, stderr } = await runWithCapturedOutput(line.split(' '), performRun);
+  expect(exit).toBe(0);
+  expect(/--budget limits the checker to \d.*--duration/s.test(stderr)).toBe(isExplained);
+});
 
 test('a short fault plan lists every fault', () => {
   expect(describeFaults([])).toEqual(['  faults    none']);

@@ -8,6 +8,8 @@ import { describeWrites } from './footprint.ts';
 import type { RunConfig } from './options.ts';
 import { listRunWarnings } from './warnings.ts';
 import { readsSettingsAfterStart, describeDocumentedAnomalies } from './system.ts';
+import { RUN_OPTIONS } from '../../lib/options/table.ts';
+import type { RunFlags } from '../../lib/options/values.ts';
 import { plural } from '../../lib/text.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { describeAuditOmission } from '../../report/text/audit.ts';
@@ -20,7 +22,11 @@ const LISTED_FAULTS_MAX = 20;
 const NORMAL_CHECKER_LAG_NS = 3_000_000_000;
 
 /** A real run lists its faults later, when the start of the workload is known. */
-export function describePlan(config: RunConfig, isDryRun: boolean, diskForecast?: string): string {
+export function describePlan(
+  config: RunConfig,
+  { dryRun: isDryRun = false, budget = RUN_OPTIONS.budget.default }: Partial<RunFlags>,
+  diskForecast?: string,
+): string {
   const { plan, thresholds, workloads } = config;
   const isPending = readsSettingsAfterStart(config);
   return [
@@ -36,6 +42,7 @@ export function describePlan(config: RunConfig, isDryRun: boolean, diskForecast?
     ...describeWrites(config, !isDryRun),
     ...(isPending || workloads ? [] : describeIsolation(config)),
     ...describeConvergenceWait(config),
+    ...(budget === RUN_OPTIONS.budget.default ? [] : [describeCheckerLimit(config)]),
     ...[...listRunWarnings(config), config.workload.omission ?? []]
       .flat()
       .map((warning) => `  note      ${warning}`),
@@ -91,6 +98,11 @@ function describeConvergenceWait({ model, limits }: RunConfig): readonly string[
   return ns === undefined
     ? []
     : [`  check     ${model}, with final reads after a wait of ${formatDuration(ns)}`];
+}
+
+/** In a hunt or a nightly run, `--budget` is the length, so users expect the same of a run. */
+function describeCheckerLimit({ budget }: RunConfig): string {
+  return `  checker   --budget limits the checker to ${formatDuration(budget.timeNs)}; --duration sets the length of the run`;
 }
 
 function describeGuarantee(config: RunConfig): readonly string[] {

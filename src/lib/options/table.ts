@@ -468,7 +468,7 @@ export const RUN_OPTIONS = {
     affects: 'checks',
     notIn: ['series', 'stale'],
     help: 'after the final reads, read the data under every node that can be made leader, and again after a restart of all nodes',
-    negatedHelp: 'omit the audit, which hunts and their replay files include',
+    negatedHelp: 'omit the audit, which some trials of a hunt and their replay files include',
   },
   auditFaults: {
     value: '<kinds>',
