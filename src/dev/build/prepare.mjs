@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
+import { isBundleCurrent } from '../../cli/runtime/bundle-stamp.mjs';
 import { findRuntime, PACKAGE_ROOT } from '../../cli/runtime/cache.mjs';
 
 const packages = path.join(PACKAGE_ROOT, 'node_modules');
@@ -23,6 +24,9 @@ const hasTools = ['typescript', 'esbuild'].every((name) =>
 
 if (process.env.npm_command === 'pack') {
   // `prepack` has already built the package.
+} else if (process.env.npm_command === 'exec' && isBundleCurrent(PACKAGE_ROOT)) {
+  // `npx gong` installs a link to the clone, whose bundle other processes may be running.
+  // `npm ci` always builds, so that it repairs a damaged bundle.
 } else if (canRead && hasTools) {
   const build = path.join(PACKAGE_ROOT, 'src/dev/build/main.ts');
   process.exitCode =
