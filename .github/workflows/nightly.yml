@@ -45,7 +45,11 @@ jobs:
         command:
           - GONG_RUNS=all npm test
           - GONG_RUNS=all npm run test:system
-          - npm run bench:limits
+          - npm run bench:limits -- --shard 1/4
+          - npm run bench:limits -- --shard 2/4
+          - npm run bench:limits -- --shard 3/4
+          - npm run bench:limits -- --shard 4/4
+          - npm run bench:detection -- rates
           - npm run bench:raft
           - npm run bench:failover
           - npm run bench:sim

@@ -137,9 +137,12 @@ test('file names are specific and in kebab-case', () => {
 
 test('every source file is imported, started by its path, or a test', () => {
   const named = new Set(edges.map(({ to }) => to));
-  const starters = ['package.json', 'vitest.config.ts', 'src/dev/build/bundle-package.ts'].map(
-    (name) => fs.readFileSync(path.join(ROOT, name), 'utf8'),
-  );
+  const starters = [
+    '.ci/run',
+    'package.json',
+    'vitest.config.ts',
+    'src/dev/build/bundle-package.ts',
+  ].map((name) => fs.readFileSync(path.join(ROOT, name), 'utf8'));
   const dead = files.filter(
     (file) =>
       !named.has(file) &&

@@ -2,10 +2,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, test as baseTest } from 'vitest';
-import { isDependencyPresent } from '../testing/needs.ts';
 import { TEMP_DIRECTORY_PREFIX, useOwnSessions } from './gong.ts';
-import { assertNoProcessLeft, stopTaggedProcesses } from './processes.ts';
-import type { Scenario, ScenarioContext } from './scenario.ts';
+import { stopTaggedProcesses } from './processes.ts';
+import { runScenario } from './run-scenario.ts';
+import { must } from './scenario.ts';
 import type { ScenarioSelection } from './selection.ts';
 
 const REAPER_PATH = fileURLToPath(new URL('./reaper.ts', import.meta.url));
@@ -25,8 +25,13 @@ const test = baseTest.extend<{ id: string }>({
 /**
  * Defines a test for each scenario. Long forms run one at a time. Short forms mostly wait, so
  * several run at once; the quiet ones follow in smaller groups.
+ *
+ * @param hasRunner - whether `main.ts` reads the outcomes, and so repeats or fails an inconclusive one
  */
-export function defineScenarioTests({ scenarios, isShort }: ScenarioSelection): void {
+export function defineScenarioTests(
+  { scenarios, isShort, enforces }: ScenarioSelection,
+  hasRunner: boolean,
+): void {
   beforeAll(() => startReaper(scenarios.map(({ name }) => processTag(name))));
   const quiet = scenarios.filter(({ isQuiet }) => isQuiet === true);
   const groups = [scenarios.filter((scenario) => !quiet.includes(scenario))];
@@ -37,35 +42,20 @@ export function defineScenarioTests({ scenarios, isShort }: ScenarioSelection): 
     describe(`${form} form`, () => {
       for (const scenario of group) {
         test(scenario.name, options, async ({ id, skip, task }) => {
-          const skipped = await runScenario(scenario, id, isShort);
+          const log = (line: string): void =>
+            void process.stdout.write(`${scenario.name}: ${line}\n`);
+          const outcome = await runScenario(scenario, { id, isShort, enforces, log });
+          must(hasRunner || outcome.status !== 'inconclusive', outcome.note);
           // Vitest's JSON report has the metadata of a test, but not the note of a skip.
-          Object.assign(task.meta, { skipped: skipped.join('; ') });
-          skip(skipped.length > 0, skipped.join('; '));
+          Object.assign(task.meta, { outcome });
+          skip(
+            outcome.status !== 'passed',
+            outcome.status === 'skipped' ? outcome.note : outcome.status,
+          );
         });
       }
     });
   }
-}
-
-/** Runs a scenario, and returns the reasons for everything that it skipped. */
-async function runScenario(
-  { name, promise, needs = [], run }: Scenario,
-  id: string,
-  isShort: boolean,
-): Promise<readonly string[]> {
-  const skipped = new Set<string>();
-  const context: ScenarioContext = {
-    id,
-    isShort,
-    log: (line) => void process.stdout.write(`${name}: ${line}\n`),
-    skipPart: (why) => void skipped.add(why),
-    has: (need) => isDependencyPresent(need, context.skipPart),
-  };
-  context.log(promise);
-  const present = await Promise.all(needs.map(context.has));
-  if (present.every(Boolean)) await run(context);
-  await assertNoProcessLeft(id);
-  return [...skipped];
 }
 
 /** Starts the reaper, and returns a function that makes it clean up. */

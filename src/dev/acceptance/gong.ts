@@ -4,6 +4,8 @@ import { readFileSync } from 'node:fs';
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { Inconclusive, unexpectedExit } from './inconclusive.ts';
 import { createTaggedEnv } from './processes.ts';
 
 export const ROOT: string = path.resolve(import.meta.dirname, '../../..');
@@ -46,7 +48,7 @@ export interface StartOptions {
   readonly command?: string;
   readonly cwd?: string;
   readonly env?: NodeJS.ProcessEnv;
-  /** The expected exit code. With any other code, `ended` rejects with the program's output. */
+  /** The expected exit code. With any other code, `ended` rejects with `unexpectedExit`. */
   readonly exit?: number;
 }
 
@@ -78,9 +80,14 @@ export function startProcess(args: readonly string[], options: StartOptions): St
     const code = child.exitCode;
     const result = { code, stdout, stderr, seconds: (performance.now() - began) / 1000 };
     if (options.exit === undefined || code === options.exit) return result;
-    throw new Error(
+    const error = unexpectedExit(
+      code,
       `${args.join(' ')}: expected exit ${options.exit}, got ${formatProcessResult(result)}`,
     );
+    // The scenario may await this later, or never if it ends as inconclusive and its processes are
+    // stopped. An unhandled rejection would turn that into a failure.
+    if (error instanceof Inconclusive || code === EXIT.interrupted) ended.catch(() => {});
+    throw error;
   });
   return { child, ended, stderrSoFar: () => stderr };
 }
@@ -117,6 +124,12 @@ export function formatProcessResult({ code, stderr, stdout }: ProcessResult): st
 /** Returns whether the output of `--json` has a result, and not only an error. */
 export function hasJsonResult(stdout: string): boolean {
   return stdout !== '' && !/^\{"schema":1,"exit":\d+,"error":/.test(stdout);
+}
+
+/** Throws if a command with `--json` has no result, or reports a bug in Gong. */
+export function requireJsonResult(ended: ProcessResult): void {
+  if (!hasJsonResult(ended.stdout) || ended.code === EXIT.bug)
+    throw unexpectedExit(ended.code, formatProcessResult(ended));
 }
 
 /** Parses a JSON Lines file without Gong's own reader. */

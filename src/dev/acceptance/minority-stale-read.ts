@@ -1,4 +1,5 @@
 import type { ProcessResult } from './gong.ts';
+import { requireExit } from './inconclusive.ts';
 import { must } from './scenario.ts';
 
 const HALF_A_SECOND_NS = 500_000_000;
@@ -13,7 +14,7 @@ export function checkMinorityStaleRead(
   { code, stdout, stderr }: ProcessResult,
   isShort: boolean,
 ): readonly string[] {
-  must(code === 1, `ended with ${code}\n${stderr}`);
+  requireExit(code, 1, `ended with ${code}\n${stderr}`);
   const { verdict } = JSON.parse(stdout);
   const { worst, total } = verdict.stale;
   must(worst !== null, 'no stale read was proved');

@@ -1,77 +1,55 @@
-/** Decides what a release check runs next, and what its results mean. */
+/** Decides what a release check runs next, and what its attempts mean. */
 import { formatTable } from '../../report/text/table.ts';
+import { type Attempt, describeAttempts, isFailure, listLastAttempts } from './attempts.ts';
 import type { Scenario } from './scenario.ts';
 
 const LONG_FORM_MINUTES_MAX = 12;
+const STATUSES = ['passed', 'failed', 'inconclusive', 'skipped', 'not run'];
 
-export interface ScenarioResult {
-  readonly status: 'passed' | 'failed' | 'skipped';
-  readonly isShort: boolean;
-  readonly minutes: number;
-  /** The reasons for a skip, or the first line of a failure. */
-  readonly note: string;
-}
-
-/** The latest result of each scenario, by name. */
-export type ReleaseResults = Readonly<Record<string, ScenarioResult>>;
-
-/** The part of Vitest's JSON report that a release check reads. */
-export interface VitestReport {
-  readonly testResults: readonly {
-    readonly assertionResults: readonly {
-      readonly status: string;
-      readonly failureMessages?: readonly string[] | null;
-      readonly meta?: { readonly skipped?: string };
-    }[];
-  }[];
-}
-
-/** Returns the scenarios that have not run, followed by those that failed or were skipped. */
+/**
+ * Returns the scenarios that have not run, followed by those that were skipped or inconclusive.
+ *
+ * @param limits - the performance limits. Only their failures are repeated, because a busy machine
+ *   can cause them.
+ */
 export function listPending<One extends Pick<Scenario, 'name'>>(
   scenarios: readonly One[],
-  results: ReleaseResults,
+  attempts: readonly Attempt[],
+  limits: readonly One[],
 ): readonly One[] {
-  const hasRun = ({ name }: One): number => Number(name in results);
+  const statusOf = ({ name }: One) => attempts.findLast((one) => one.name === name)?.status;
+  const hasRun = (one: One): number => Number(statusOf(one) !== undefined);
   return scenarios
-    .filter(({ name }) => results[name]?.status !== 'passed')
+    .filter((one) => statusOf(one) !== 'passed')
+    .filter((one) => statusOf(one) !== 'failed' || limits.some(({ name }) => name === one.name))
     .toSorted((a, b) => hasRun(a) - hasRun(b));
 }
 
-/** Interprets the run of one scenario. Vitest also exits with 0 after a skip. */
-export function readOutcome(
-  exit: number,
-  report: VitestReport | undefined,
-): Pick<ScenarioResult, 'status' | 'note'> {
-  const test = report?.testResults[0]?.assertionResults[0];
-  if (exit === 0 && test?.status === 'passed') return { status: 'passed', note: '' };
-  if (exit === 0 && test?.status === 'skipped')
-    return { status: 'skipped', note: test.meta?.skipped ?? '' };
-  const [message = `Vitest exited with ${exit}`] = test?.failureMessages ?? [];
-  return { status: 'failed', note: message.split('\n', 1).join('') };
-}
-
-/** The exit code is 0 if every scenario passed, 1 if one failed, and otherwise 2. */
+/** The exit code is 0 if every scenario passed, 1 if one failed or proved nothing, and otherwise 2. */
 export function summarizeResults(
   names: readonly string[],
-  results: ReleaseResults,
+  recorded: readonly Attempt[],
 ): { readonly text: string; readonly exit: number } {
-  const statuses = names.map((name) => results[name]?.status ?? 'not run');
-  const count = (status: string): number => statuses.filter((one) => one === status).length;
-  const totals = ['passed', 'failed', 'skipped', 'not run'].map((one) => `${count(one)} ${one}`);
-  const rows = names.map((name) => [name, ...formatResult(results[name])]);
+  const attempts = recorded.filter(({ name }) => names.includes(name));
+  const last = listLastAttempts(attempts);
+  const results = names.map((name) => last.find((one) => one.name === name));
+  const count = (status: string): number =>
+    results.filter((one) => (one?.status ?? 'not run') === status).length;
+  const totals = STATUSES.map((one) => `${count(one)} ${one}`);
+  const rows = names.map((name, i) => [name, ...formatResult(results[i])]);
   const table = formatTable([['SCENARIO', 'RESULT', 'FORM', 'MINUTES', 'NOTE'], ...rows]);
   return {
-    text: [...table, '', totals.join(', '), ''].join('\n'),
-    exit: count('failed') > 0 ? 1 : count('passed') < names.length ? 2 : 0,
+    text: [...table, '', ...describeAttempts(attempts), totals.join(', '), ''].join('\n'),
+    exit: last.some(isFailure) ? 1 : count('passed') < names.length ? 2 : 0,
   };
 }
 
-function formatResult(result: ScenarioResult | undefined): readonly string[] {
+function formatResult(result: Attempt | undefined): readonly string[] {
   if (result === undefined) return ['not run', '', '', ''];
-  const { status, isShort, minutes, note } = result;
+  const { status, isShort, minutes } = result;
   const isTooLong = !isShort && minutes >= LONG_FORM_MINUTES_MAX;
   const advice = isTooLong
     ? `took over ${LONG_FORM_MINUTES_MAX} minutes; see Scenario.isLengthy`
     : '';
-  return [status, isShort ? 'short' : 'long', minutes.toFixed(1), note || advice];
+  return [status, isShort ? 'short' : 'long', minutes.toFixed(1), advice];
 }

@@ -1,5 +1,7 @@
-import { randomInt } from 'node:crypto';
 import type { TestDependency } from '../testing/needs.ts';
+
+/** The figures that depend on the machine or on luck, so that only a benchmark enforces them. */
+export type Measure = 'limits' | 'rates';
 
 export interface ScenarioContext {
   /** CI runs the short form, which makes the same checks with fewer repetitions. */
@@ -8,6 +10,27 @@ export interface ScenarioContext {
   readonly id: string;
   /** Logs one observation. */
   readonly log: (line: string) => void;
+  /** Logs an observation that the summary and the release record also show. */
+  readonly note: (line: string) => void;
+  /**
+   * Logs a figure that depends on the speed of the machine. A missed limit fails the scenario only
+   * under `npm run bench:limits`.
+   *
+   * @param subject - the name of the figure, with its unit
+   */
+  readonly limit: (
+    subject: string,
+    figure: number,
+    bound: { readonly max: number } | { readonly min: number },
+  ) => void;
+  /**
+   * Repeats a random search with consecutive seeds. `npm run bench:detection -- rates` enforces
+   * the rate. Otherwise, one success suffices.
+   */
+  readonly requireSuccesses: (
+    rate: readonly [least: number, of: number],
+    search: (seed: number) => Promise<boolean>,
+  ) => Promise<void>;
   /** Reports that a part cannot run. Unless another part fails, the scenario counts as skipped. */
   readonly skipPart: (why: string) => void;
   /** Returns whether the dependency of a part is available, and calls `skipPart` if it is not. */
@@ -28,23 +51,14 @@ export interface Scenario {
   readonly isLengthy?: boolean;
   /** The reason why `all --short` omits the scenario. `npm run acceptance -- nightly-only` runs it. */
   readonly nightlyOnly?: string;
-  /** Throws if the guarantee does not hold. */
+  /** Adds a scenario that calls `limit` or `requireSuccesses` to the benchmark that enforces it. */
+  readonly measures?: Measure;
+  /** Throws if the guarantee does not hold, and throws `Inconclusive` if nothing was proved. */
   readonly run: (context: ScenarioContext) => Promise<void>;
 }
 
 export function must(condition: boolean, message: string): asserts condition {
   if (!condition) throw new Error(message);
-}
-
-/** Makes up to `of` attempts with new seeds, and throws unless `least` of them succeed. */
-export async function requireSuccesses(
-  [least, of]: readonly [number, number],
-  attempt: (seed: number) => Promise<boolean>,
-): Promise<void> {
-  const firstSeed = randomInt(1e9);
-  let count = 0;
-  for (let i = 0; i < of && count < least; i++) if (await attempt(firstSeed + i)) count++;
-  must(count >= least, `only ${count} of ${of} attempts succeeded`);
 }
 
 /** Returns the names that `GONG_TARGETS` selects, separated by commas. By default it selects all. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { selectScenarios } from './selection.ts';
+import { importPerformanceLimits, selectScenarios } from './selection.ts';
 
 async function selectNames(...args: readonly string[]): Promise<readonly string[]> {
   return (await selectScenarios(args)).scenarios.map(({ name }) => name);
@@ -10,9 +10,27 @@ test('every scenario runs either for each commit or only nightly, under a unique
   const all = await selectNames();
   expect(perCommit.slice(0, 2)).toEqual(['package', 'released']);
   expect([...perCommit, ...(await selectNames('nightly-only'))].toSorted()).toEqual(all.toSorted());
-  const limits = await selectNames('--limits');
+  const limits = (await importPerformanceLimits()).map(({ name }) => name);
   expect(limits).toContain('driver-speed');
   expect(new Set([...all, ...limits]).size).toBe(all.length + limits.length);
+});
+
+test.each([
+  ['limits', ['driver-speed', 'undecided']],
+  ['rates', ['slow-takeover', 'hunt-stores']],
+])(
+  'the benchmark of %s enforces them in the scenarios that measure them',
+  async (measure, some) => {
+    const names = await selectNames(`--${measure}`);
+    expect(names).toEqual(expect.arrayContaining(some));
+    expect(names).not.toContain('gates');
+    expect((await selectScenarios([`--${measure}`])).enforces).toBe(measure);
+  },
+);
+
+test('outside a benchmark, only a performance limit is enforced', async () => {
+  expect((await selectScenarios(['undecided'])).enforces).toBeUndefined();
+  expect((await selectScenarios(['driver-speed'])).enforces).toBe('limits');
 });
 
 test('a name selects only its scenario, even a nightly one in the short form', async () => {

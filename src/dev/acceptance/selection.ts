@@ -1,16 +1,19 @@
 import { globSync } from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { must, type Scenario } from './scenario.ts';
+import { type Measure, must, type Scenario } from './scenario.ts';
 
 export interface ScenarioSelection {
   readonly scenarios: readonly Scenario[];
   readonly isShort: boolean;
+  readonly enforces: Measure | undefined;
+  /** The JSON file that receives the attempts. */
+  readonly recordFile: string | undefined;
 }
 
 /**
- * Interprets the arguments of `npm run acceptance`. With `--limits`, `all` means the performance
- * limits instead of the scenarios.
+ * Interprets the arguments of `npm run acceptance`. `--limits` and `--rates` enforce that measure,
+ * and `all` then means everything that has it.
  *
  * @throws if a name or flag is unknown
  */
@@ -20,15 +23,19 @@ export async function selectScenarios(args: readonly string[]): Promise<Scenario
     options: {
       short: { type: 'boolean', default: false },
       limits: { type: 'boolean' },
+      rates: { type: 'boolean' },
+      record: { type: 'string' },
       shard: { type: 'string', default: '1/1' },
     },
     allowPositionals: true,
   });
   const scenarios = await importScenarios('scenarios');
-  const limits = await importScenarios('../benchmarks/limits');
+  const limits = await importPerformanceLimits();
+  const measure = (['limits', 'rates'] as const).find((one) => values[one]);
+  const measured = [...limits, ...scenarios].filter(({ measures }) => measures === measure);
   const all = scenarios.filter(({ nightlyOnly }) => !values.short || nightlyOnly === undefined);
   const byName = Map.groupBy([...scenarios, ...limits], ({ name }) => name)
-    .set('all', values.limits === true ? limits : all)
+    .set('all', measure === undefined ? all : measured)
     .set(
       'nightly-only',
       scenarios.filter(({ nightlyOnly }) => nightlyOnly !== undefined),
@@ -42,12 +49,19 @@ export async function selectScenarios(args: readonly string[]): Promise<Scenario
     return found;
   });
   const hasLimit = chosen.some((one) => limits.includes(one));
-  must(!values.short || !hasLimit, 'a performance limit has no short form; remove --short');
+  const enforces = measure ?? (hasLimit ? 'limits' : undefined);
+  must(!values.short || enforces === undefined, 'a benchmark has no short form; remove --short');
   const first = chosen.filter(({ startsFirst }) => startsFirst === true);
   const [shard = 0, shards = 0] = values.shard.split('/').map(Number);
   const share = [...new Set([...first, ...chosen])].filter((_, i) => i % shards === shard - 1);
   must(share.length > 0, `--shard ${values.shard} selects no scenario; an example is 1/4`);
-  return { scenarios: share, isShort: values.short };
+  return { scenarios: share, isShort: values.short, enforces, recordFile: values.record };
+}
+
+/** Imports the scenarios that only measure performance. Their limits are always enforced. */
+export async function importPerformanceLimits(): Promise<readonly Scenario[]> {
+  const limits = await importScenarios('../benchmarks/limits');
+  return limits.map((one) => ({ ...one, measures: 'limits' }));
 }
 
 /** Imports every scenario that a file of the folder exports. */

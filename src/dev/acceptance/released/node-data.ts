@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { NODEJS_RUNTIME_FLAGS } from '../../../raft/node/config.ts';
 import { listFieldTypes, type StableOutputFields } from '../documents.ts';
 import { startProcess, createTempDirectory } from '../gong.ts';
+import { unexpectedExit } from '../inconclusive.ts';
 import { waitUntil } from '../processes.ts';
 import { must } from '../scenario.ts';
 import { type ReleaseKitTestContext, readKitJson } from './kit.ts';
@@ -100,7 +101,8 @@ export async function verifyReleasedNodeData({
     (await (await send(route, more)).json()) as ResponseBody;
   try {
     await waitUntil('the node to lead', 60_000, async () => {
-      must(node.child.exitCode === null, `the node exited: ${node.stderrSoFar()}`);
+      if (node.child.exitCode !== null)
+        throw unexpectedExit(node.child.exitCode, `the node exited: ${node.stderrSoFar()}`);
       const status = await sendJson('GET /status').catch(() => undefined);
       return status?.role === 'leader';
     });

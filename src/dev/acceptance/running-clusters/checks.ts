@@ -1,5 +1,6 @@
 /** The checks that every way to a running cluster must pass. */
 import { requireInjectedFaults } from '../own-stores.ts';
+import { requireExit } from '../inconclusive.ts';
 import { must, type ScenarioContext } from '../scenario.ts';
 
 /** A three-member etcd that Gong has not started. */
@@ -55,7 +56,7 @@ export async function runGong(
   const code = Number(await run(`gong ${args} >stdout 2>stderr; echo $?`));
   const [stdout, stderr] = [await run('cat stdout'), await run('cat stderr')];
   const gates = /"gateFailures":.{0,2000}/s.exec(stdout)?.[0] ?? stdout.slice(0, 5_000);
-  must(code === exit, `gong ${args}: expected exit ${exit}, got ${code}\n${stderr}\n${gates}`);
+  requireExit(code, exit, `gong ${args}: expected exit ${exit}, got ${code}\n${stderr}\n${gates}`);
   return { stdout, stderr };
 }
 
@@ -135,21 +136,20 @@ done; tail -n 4 background; exit 1)`);
 export async function requireSelfHealing(
   etcd: RunningEtcd,
   kind: string,
-  { isShort, log }: ScenarioContext,
+  { limit }: ScenarioContext,
   script = 'kill -9 $gong_pid',
 ): Promise<void> {
   const before = await etcd.readNetworks();
   await startEndlessFault(etcd, kind);
   const began = performance.now();
   await etcd.run(script);
-  // Timings decide only the long form.
-  const limit = isShort ? START_SECONDS_MAX : HEAL_SECONDS_MAX;
   const seconds = (): number => (performance.now() - began) / 1000;
-  await etcd.waitUntilHealthy(limit);
+  await etcd.waitUntilHealthy(START_SECONDS_MAX);
   while ((await etcd.readNetworks()) !== before)
-    must(seconds() < limit, `${kind}: the network of a node is not as before`);
-  must(seconds() < limit, `${kind}: the heal took ${seconds()} s`);
-  log(`${kind}, then ${script}: healthy and as before after ${seconds().toFixed(1)} s`);
+    must(seconds() < START_SECONDS_MAX, `${kind}: the network of a node is not as before`);
+  limit(`${kind}, then ${script}: seconds until the nodes are healthy and as before`, seconds(), {
+    max: HEAL_SECONDS_MAX,
+  });
 }
 
 /** Returns a script that waits until the members at these URLs are healthy. */

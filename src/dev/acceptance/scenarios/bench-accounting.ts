@@ -4,9 +4,9 @@ import { type OperationCounts, sumCounts } from '../../../analysis/statistics/op
 import type { LoadMeasurement } from '../../../analysis/statistics/load-measurement.ts';
 import type { BenchJson } from '../../../experiments/bench/document.ts';
 import { MEASUREMENT_LEAD_IN_MS } from '../../../experiments/bench/measure-all.ts';
-import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
 import { stealSecondsOfMachine } from '../../../lib/processes/usage.ts';
 import { gong, ROOT, createTempDirectory } from '../gong.ts';
+import { awaitParts } from '../concurrency.ts';
 import {
   type MockResponsePolicy,
   type MockRequestRecord,
@@ -59,6 +59,7 @@ export const benchAccounting: Scenario = {
     "gong bench reports the counts of a mock's own log, and its percentiles within 10 % or 2 ms, with a " +
     'stall at the start, middle and end: for autocannon, and for its own clients in both loops',
   nightlyOnly: 'it compares measured latencies',
+  measures: 'limits',
   async run(context) {
     if (context.isShort) {
       // Counts do not depend on the speed of the machine, so the trials can share it.
@@ -67,7 +68,7 @@ export const benchAccounting: Scenario = {
         ...SLOW_MOCK_SETTINGS,
         measuredMs: 600,
       }));
-      await awaitAllSettled(trials.map((trial) => checkBenchAccounting(trial, context)));
+      await awaitParts(trials.map((trial) => checkBenchAccounting(trial, context)));
       return;
     }
     const deviations: string[] = [];
@@ -77,7 +78,8 @@ export const benchAccounting: Scenario = {
         deviations.push(...(await runUndisturbedTrial(trial, context)));
       }
     }
-    must(deviations.length === 0, deviations.join('\n'));
+    for (const line of deviations) context.log(line);
+    context.limit('timings out of tolerance', deviations.length, { max: 0 });
   },
 };
 

@@ -2,8 +2,9 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sumCounts } from '../../../analysis/statistics/operation-counts.ts';
 import type { BenchJson } from '../../../experiments/bench/document.ts';
-import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
 import { createTempDirectory, formatProcessResult, gong } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
+import { awaitParts } from '../concurrency.ts';
 import { startRaftApiMock } from '../raft-api-mock.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { comparePercentiles } from './bench-accounting.ts';
@@ -41,13 +42,17 @@ export const benchShards: Scenario = {
   promise:
     "the merged shards of gong bench have the count of a mock's own log, and its percentiles " +
     'within 10 % or 2 ms; a missing shard exits 75',
+  measures: 'limits',
   async run(context) {
     for (const trial of context.isShort ? [SHORT_TRIAL] : LONG_TRIALS)
       await runTrial(trial, context);
   },
 };
 
-async function runTrial(trial: ShardTrial, { id, isShort, log }: ScenarioContext): Promise<void> {
+async function runTrial(
+  trial: ShardTrial,
+  { id, isShort, log, limit }: ScenarioContext,
+): Promise<void> {
   const { name, shards, seconds, lateSeconds } = trial;
   await using results = await createTempDirectory();
   let requests = 0;
@@ -62,7 +67,7 @@ async function runTrial(trial: ShardTrial, { id, isShort, log }: ScenarioContext
   const directories = Array.from({ length: shards }, (_, i) =>
     path.join(results.path, 'shards', String(i)),
   );
-  await awaitAllSettled(
+  await awaitParts(
     directories.map(async (directory, i) => {
       if (i === shards - 1 && lateSeconds !== undefined)
         await sleep(1000 * (startAt + lateSeconds) - Date.now());
@@ -73,7 +78,7 @@ async function runTrial(trial: ShardTrial, { id, isShort, log }: ScenarioContext
   const merge = ['merge', '--json', '--results-dir', path.join(results.path, 'merged')];
   const ended = await gong([...merge, path.join(results.path, 'shards')], { id });
   // On a busy machine, a shard may miss its schedule. Its requests must be counted even then.
-  must(ended.code === 0 || (isShort && ended.code === 5), `${name}: ${formatProcessResult(ended)}`);
+  requireExit(ended.code, isShort ? [0, 5] : 0, `${name}: ${formatProcessResult(ended)}`);
   const { figures, unmeasured }: BenchJson = JSON.parse(ended.stdout);
   const logged = mock.loads.flat();
   const { started, failed } = sumCounts([
@@ -104,8 +109,7 @@ async function runTrial(trial: ShardTrial, { id, isShort, log }: ScenarioContext
     .map(({ arrivedMs, endedMs }) => endedMs - arrivedMs);
   const rows = comparePercentiles(merged, latenciesMs);
   log(`  Gong (log): ${rows.map(({ text }) => text).join(', ')}`);
-  must(
-    rows.every(({ isClose }) => isClose),
-    `${name}: a percentile is out of tolerance`,
-  );
+  limit(`${name}: percentiles out of tolerance`, rows.filter(({ isClose }) => !isClose).length, {
+    max: 0,
+  });
 }

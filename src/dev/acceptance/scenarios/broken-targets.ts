@@ -3,6 +3,7 @@ import path from 'node:path';
 import { claimPorts } from '../../../clusters/local/ports.ts';
 import type { PlantedStoreBugs } from '../../../targets/testing/small-store.ts';
 import { gong, createTempDirectory, formatProcessResult } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
 import { readExampleTarget, startStore, STORE_PROGRAM } from '../external-store.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
@@ -123,6 +124,7 @@ export const brokenTargets: Scenario = {
   promise:
     'a target that fails to start, returns garbage, hangs or dies gives a clear error or ' +
     'verdict, in bounded time and with no process left',
+  measures: 'limits',
   async run(context) {
     for (const one of BROKEN_TARGET_CASES) {
       if (!context.isShort || one.isLong !== true) await runCase(one, context);
@@ -130,10 +132,7 @@ export const brokenTargets: Scenario = {
   },
 };
 
-async function runCase(
-  one: BrokenTargetCase,
-  { id, isShort, log }: ScenarioContext,
-): Promise<void> {
+async function runCase(one: BrokenTargetCase, { id, limit }: ScenarioContext): Promise<void> {
   const { name, source, exits, expected, store } = one;
   await using directory = await createTempDirectory();
   await writeFile(path.join(directory.path, 'my-target.ts'), source);
@@ -146,10 +145,9 @@ async function runCase(
   const args = ['run', '--target', './my-target.ts', '--duration', '4s', ...where];
   const ended = await gong(args, { id, cwd: directory.path });
   const text = formatProcessResult(ended);
-  must(ended.code !== null && exits.includes(ended.code), `${name}: ${text}`);
+  requireExit(ended.code, exits, `${name}: ${text}`);
   must(expected.test(text), `${name} does not say ${expected}: ${text}`);
   must(!/^\s+at .+:\d+:\d+/m.test(ended.stderr), `${name} shows a stack: ${text}`);
-  must(isShort || ended.seconds < CASE_SECONDS_MAX, `${name} took ${ended.seconds} s`);
   await assertNoProcessLeft(id);
-  log(`${name}: exit ${ended.code} after ${ended.seconds.toFixed(1)} s`);
+  limit(`${name}: seconds until exit ${ended.code}`, ended.seconds, { max: CASE_SECONDS_MAX });
 }

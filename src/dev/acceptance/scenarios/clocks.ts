@@ -3,9 +3,11 @@ import path from 'node:path';
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
 import type { RunJson } from '../../../report/json.ts';
 import { createTempDirectory, gong, GONG_PROGRAM, ROOT, startProcess } from '../gong.ts';
+import { unexpectedExit } from '../inconclusive.ts';
+import { awaitParts } from '../concurrency.ts';
 import { AS_NOBODY, DEBIAN_GO_BUILD_ENV, STORES_DIR } from '../own-stores.ts';
 import { assertNoProcessLeft, listTaggedProcesses, waitUntil } from '../processes.ts';
-import { must, requireSuccesses, type Scenario, selectTargets } from '../scenario.ts';
+import { must, type Scenario, selectTargets } from '../scenario.ts';
 
 const PROGRAMS_DIR = path.join(ROOT, 'src/dev/acceptance/testdata/clocks');
 const LEASE_STORE = path.join(STORES_DIR, 'clock-lease-store.ts');
@@ -83,7 +85,7 @@ export const clockFaults: Scenario = {
     await gong(['target', 'fetch', 'etcd@3.4', 'etcd@3.5'], { id, exit: 0 });
     const step = '--nemesis clock:one=-1h --fault-duration 6s --nemesis-interval 8s --duration 15s';
     const flags = `--nodes 1 --workload lease ${FAST_ETCD} ${step}`;
-    const [old] = await Promise.all([
+    const [old] = await awaitParts([
       gong(split(`--target etcd@3.4 ${flags}`), { id, cwd, exit: 1 }),
       gong(split(`--target etcd@3.5 ${flags}`), { id, cwd, exit: 0 }),
     ]);
@@ -108,7 +110,8 @@ export const tracerKilled: Scenario = {
     ] as const) {
       const run = startProcess([GONG_PROGRAM, ...flags.split(' ')], { id, cwd: directory.path });
       await waitUntil('clients to run', 120_000, () => {
-        must(run.child.exitCode === null, `gong ended by itself:\n${run.stderrSoFar()}`);
+        if (run.child.exitCode !== null)
+          throw unexpectedExit(run.child.exitCode, `gong ended by itself:\n${run.stderrSoFar()}`);
         return run.stderrSoFar().includes('ok/s');
       });
       const tracer = listTaggedProcesses(id).find(({ command }) => /tracer-process/.test(command));
@@ -132,14 +135,15 @@ export const clockHunts: Scenario = {
   needs: ['tracer', 'seccomp', 'python', 'etcd'],
   isLengthy: true,
   nightlyOnly: 'its result depends on the speed of the machine',
-  async run({ id, isShort, log }) {
+  measures: 'rates',
+  async run({ id, isShort, log, requireSuccesses }) {
     const run = (line: string, exit?: number) =>
       gong([...line.split(' '), '--json'], { id, ...(exit !== undefined && { exit }) });
     const length = isShort ? '1m' : '10m';
     for (const name of selectTargets(['wall', 'monotonic', 'raft', 'etcd'])) {
       const hunt = `hunt --target ${LEASE_STORE} --set leaseClock=${name} --no-shrink`;
       if (name === 'wall') {
-        await requireSuccesses(isShort ? [1, 2] : [4, 5], async (seed) => {
+        await requireSuccesses([4, 5], async (seed) => {
           const { stdout } = await run(`${hunt} --budget 60s --seed ${seed}`);
           const [finding] = (JSON.parse(stdout) as HuntResult).findings;
           const seconds = Math.round((finding?.foundNs ?? 0) / 1e9);

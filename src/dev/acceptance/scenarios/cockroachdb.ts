@@ -4,6 +4,7 @@ import type { HuntResult } from '../../../experiments/hunt/result.ts';
 import type { ReadModeResult } from '../../../experiments/stale/read-modes.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { createTempDirectory, gong, ROOT } from '../gong.ts';
+import { Inconclusive } from '../inconclusive.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { TRACK_RECORD_CASES, type TrackRecordCase } from '../track-record/cases.ts';
 import { runTrials } from '../track-record/trials.ts';
@@ -79,7 +80,8 @@ export const cockroachdbCommands: Scenario = {
     const hunt = `hunt --cluster netns --budget ${isShort ? '2m' : '10m'} --no-shrink`;
     const { trials } = await runCommand<HuntResult>(hunt, id);
     log(`hunt: ${JSON.stringify(trials)}`);
-    must(trials.passed > trials.inconclusive, 'most trials of the hunt proved nothing');
+    if (trials.passed <= trials.inconclusive)
+      throw new Inconclusive('most trials of the hunt proved nothing');
   },
 };
 

@@ -2,6 +2,7 @@ import { cp, writeFile } from 'node:fs/promises';
 import { connectEngine } from '../../../clusters/docker/engine.ts';
 import { ensureImage } from '../../../clusters/docker/images/index.ts';
 import { createTempDirectory, formatProcessResult, GONG_PROGRAM, startProcess } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
 import { requireInjectedFaults, STORES_DIR } from '../own-stores.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -24,7 +25,7 @@ export const composeRoles: Scenario = {
     const run = async (exit: number, flags: string): Promise<string> => {
       const args = `run ${STACK_FLAGS} --seed 1 --rate 100/s ${flags}`.split(' ');
       const ended = await startProcess([GONG_PROGRAM, ...args], { id, cwd }).ended;
-      must(ended.code === exit, formatProcessResult(ended));
+      requireExit(ended.code, exit, formatProcessResult(ended));
       return flags.endsWith('--json') ? ended.stdout : ended.stdout + ended.stderr;
     };
     const requireText = (output: string, pattern: RegExp): void => {

@@ -12,6 +12,7 @@ import { withServerSession } from '../../../targets/sql/server-settings.ts';
 import type { TestDependency } from '../../testing/needs.ts';
 import { buildProgramImage, startUserStack } from '../compose-stacks.ts';
 import { createTempDirectory, formatProcessResult, GONG_PROGRAM, startProcess } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
 import { requireInjectedFaults, STORES_DIR } from '../own-stores.ts';
 import { waitUntil } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext, selectTargets } from '../scenario.ts';
@@ -138,7 +139,7 @@ async function testStack(stack: StoreStack, { isShort, id, log }: ScenarioContex
     `${timing} --seed ${SEED} --json`;
   const started = startProcess([GONG_PROGRAM, ...args.split(' ')], { id, cwd });
   const ended = await started.ended;
-  must(ended.code === 0, formatProcessResult(ended));
+  requireExit(ended.code, 0, formatProcessResult(ended));
   log(`${target}: ${requireInjectedFaults(ended.stdout, specs)}`);
   const { config } = JSON.parse(await readFile(`${cwd}/results/latest/manifest.json`, 'utf8'));
   for (const [name, value] of Object.entries(recorded))

@@ -13,6 +13,7 @@ import {
   startProcess,
   type StartedProcess,
 } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
 import { requireInjectedFaults, STORES_DIR } from '../own-stores.ts';
 import { waitUntil } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
@@ -50,7 +51,7 @@ export const compose: Scenario = {
     const run = async (exit: number, flags: string): Promise<string> => {
       const started = start(flags);
       const ended = await started.ended;
-      must(ended.code === exit, formatProcessResult(ended));
+      requireExit(ended.code, exit, formatProcessResult(ended));
       must((await listLeftovers(started)).length === 0, 'the run left Docker resources');
       return ended.stdout;
     };

@@ -10,6 +10,7 @@ import {
   createTempDirectory,
   hasJsonResult,
 } from '../gong.ts';
+import { requireNoErrors, unexpectedExit } from '../inconclusive.ts';
 import { must, type Scenario, selectTargets } from '../scenario.ts';
 
 const DEFAULT_RUN_COUNT = 5;
@@ -36,7 +37,7 @@ export const defaultRuns: Scenario = {
     }
     const runs = Number(process.env['GONG_RUNS'] ?? DEFAULT_RUN_COUNT);
     must(Number.isInteger(runs) && runs > 0, 'GONG_RUNS must be a positive integer');
-    const failures: string[] = [];
+    const failures: Error[] = [];
     for (const target of targets) {
       if (findInCatalog(target) !== undefined) {
         await gong(['target', 'fetch', target], { id, exit: 0 });
@@ -50,10 +51,11 @@ export const defaultRuns: Scenario = {
         log(
           `${target}, run ${run}: exit ${ended.code} in ${ended.seconds.toFixed(0)} s, ${summary}`,
         );
-        if (failure !== undefined) failures.push(`${target}, run ${run}: ${failure}`);
+        if (failure !== undefined)
+          failures.push(unexpectedExit(ended.code, `${target}, run ${run}: ${failure}`));
       }
     }
-    must(failures.length === 0, failures.join('\n'));
+    requireNoErrors(failures);
   },
 };
 
@@ -77,15 +79,16 @@ export const defaultBenchmarks: Scenario = {
     const measurable = [...TARGETS].filter(
       ([, make]) => 'launch' in make() && make().functions.includes('write'),
     );
-    const failures: string[] = [];
+    const failures: Error[] = [];
     for (const target of selectTargets(measurable.map(([name]) => name))) {
       if (findInCatalog(target) !== undefined)
         await gong(['target', 'fetch', target], { id, exit: 0 });
       const ended = await gong(['bench', '--target', target], options);
       log(`${target}: exit ${ended.code} in ${ended.seconds.toFixed(0)} s`);
-      if (ended.code !== 0) failures.push(`${target}: ${ended.stdout}${ended.stderr}`);
+      if (ended.code !== 0)
+        failures.push(unexpectedExit(ended.code, `${target}: ${ended.stdout}${ended.stderr}`));
     }
-    must(failures.length === 0, failures.join('\n'));
+    requireNoErrors(failures);
   },
 };
 

@@ -8,7 +8,7 @@ import {
 } from '../../testing/expected-diagnoses.ts';
 import { saveRecordedRun } from '../../testing/recorded-runs.ts';
 import { runConcurrently } from '../concurrency.ts';
-import { createTempDirectory, gong, hasJsonResult } from '../gong.ts';
+import { createTempDirectory, gong, requireJsonResult } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { buildRunArgs, TRACK_RECORD_CASES } from '../track-record/cases.ts';
 
@@ -42,12 +42,11 @@ export const diagnoses: Scenario = {
     const problems: string[] = [];
     let specific = 0;
     await runConcurrently(cases, 2, async ({ name, expected, args }) => {
-      const { stdout, stderr } = await gong(
-        [...args, '--results-dir', results.path, '--json', '--no-html'],
-        { id },
-      );
-      must(hasJsonResult(stdout), stderr);
-      const run = JSON.parse(stdout) as RunJson;
+      const ended = await gong([...args, '--results-dir', results.path, '--json', '--no-html'], {
+        id,
+      });
+      requireJsonResult(ended);
+      const run = JSON.parse(ended.stdout) as RunJson;
       const found = run.diagnoses ?? [];
       const rating = rateDiagnoses(found, expected);
       log(

@@ -4,12 +4,13 @@ import { connectEngine, type DockerEngineConnection } from '../../../clusters/do
 import { createRunId } from '../../../clusters/docker/labels.ts';
 import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
 import { GONG_PROGRAM, startProcess, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
+import { unexpectedExit } from '../inconclusive.ts';
 import { waitUntil } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const CLEANUP_TIMEOUT_MS = 30_000;
-/** The short form shares the machine, so its limit only guards against a hang. */
-const SHORT_FORM_CLEANUP_MS = 180_000;
+const CLEANUP_SECONDS_MAX = 30;
+/** This timeout only guards against a hang. */
+const CLEANUP_TIMEOUT_MS = 180_000;
 const SEED = '1';
 
 /** Starts two runs, kills one, checks that the other continues, and then interrupts the other. */
@@ -20,7 +21,8 @@ export const dockerKilled: Scenario = {
     'run; Ctrl-C leaves none on exit',
   isQuiet: true,
   needs: ['docker'],
-  async run({ isShort, id, log }) {
+  measures: 'limits',
+  async run({ id, log, limit }) {
     const engine = await connectEngine();
     await using results = await createTempDirectory();
     const [killed, other] = await Promise.all([
@@ -29,12 +31,17 @@ export const dockerKilled: Scenario = {
     ]);
     killed.child.kill('SIGKILL');
     const began = performance.now();
-    const limitMs = isShort ? SHORT_FORM_CLEANUP_MS : CLEANUP_TIMEOUT_MS;
-    await waitUntil('the engine to have nothing left of a killed run', limitMs, async () => {
-      return (await listRunResources(engine, killed.runId)).length === 0;
-    });
+    await waitUntil(
+      'the engine to have nothing left of a killed run',
+      CLEANUP_TIMEOUT_MS,
+      async () => {
+        return (await listRunResources(engine, killed.runId)).length === 0;
+      },
+    );
     await killed.ended;
-    log(`kill -9: nothing left after ${((performance.now() - began) / 1000).toFixed(1)} s`);
+    limit('kill -9: seconds until nothing is left', (performance.now() - began) / 1000, {
+      max: CLEANUP_SECONDS_MAX,
+    });
 
     must(other.child.exitCode === null, `the other run ended too:\n${other.stderrSoFar()}`);
     other.child.kill('SIGINT');
@@ -58,7 +65,8 @@ async function startBusyRun(engine: DockerEngineConnection, id: string, results:
   args.push('--nemesis', 'partition,pause', ...LOW_RATE_FLAGS, '--results-dir', results);
   const run = startProcess([GONG_PROGRAM, 'run', ...args], { id });
   await waitUntil('clients to run', 180_000, () => {
-    must(run.child.exitCode === null, `gong ended by itself:\n${run.stderrSoFar()}`);
+    if (run.child.exitCode !== null)
+      throw unexpectedExit(run.child.exitCode, `gong ended by itself:\n${run.stderrSoFar()}`);
     return (run.stderrSoFar().match(/ok\/s/g) ?? []).length >= 2;
   });
   const runId = createRunId(SEED, run.child.pid);

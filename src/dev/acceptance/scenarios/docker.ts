@@ -8,8 +8,8 @@ import { GONG_PROGRAM, startProcess, createTempDirectory, LOW_RATE_FLAGS } from 
 import { must, type Scenario } from '../scenario.ts';
 
 const DOCKER_FAULT_KINDS = ['partition', 'kill', 'pause', 'slow', 'loss', 'clock', 'disk'];
-const CLUSTER_START_NS_MAX = 10 * SECOND;
-const PARTITION_SETUP_NS_MAX = SECOND / 10;
+const CLUSTER_START_SECONDS_MAX = 10;
+const PARTITION_SETUP_SECONDS_MAX = 0.1;
 
 export const docker: Scenario = {
   name: 'docker',
@@ -20,7 +20,8 @@ export const docker: Scenario = {
   nightlyOnly: 'its runs pass their gates only if the nodes recover in time',
   needs: ['docker'],
   isLengthy: true,
-  async run({ isShort, id, log }) {
+  measures: 'limits',
+  async run({ isShort, id, log, limit }) {
     const engine = await connectEngine();
     await using results = await createTempDirectory();
     const [ups, cuts]: [number[], number[]] = [[], []];
@@ -56,9 +57,11 @@ export const docker: Scenario = {
           `cuts within ${cutNs.map(formatDuration).join(', ')}; nothing left`,
       );
     }
-    // The short form shares the machine, so it does not check times.
-    if (isShort) return;
-    must(Math.min(...ups) < CLUSTER_START_NS_MAX, 'no cluster started within the limit');
-    must(Math.min(...cuts) < PARTITION_SETUP_NS_MAX, 'no partition started within the limit');
+    limit('seconds of the fastest start', Math.min(...ups) / SECOND, {
+      max: CLUSTER_START_SECONDS_MAX,
+    });
+    limit('seconds of the fastest partition', Math.min(...cuts) / SECOND, {
+      max: PARTITION_SETUP_SECONDS_MAX,
+    });
   },
 };

@@ -25,7 +25,8 @@ export const errors: Scenario = {
   promise:
     'every error prints a code, a reason and a fix on one screen, has the right exit code, ' +
     'and leaves no process',
-  async run({ isShort, id, log }) {
+  measures: 'limits',
+  async run({ isShort, id, log, limit }) {
     await using directory = await createTempDirectory();
     const results = path.join(directory.path, 'results');
     const check = async (name: string, ended: ProcessResult, expected: ExpectedError) => {
@@ -70,7 +71,7 @@ export const errors: Scenario = {
       name: 'GONG-E201',
       pattern: /docker\.sock/,
     });
-    must(isShort || without.seconds < 2, `that took ${without.seconds} s`);
+    limit('seconds to report a missing engine', without.seconds, { max: 2 });
     must(!existsSync(results), 'a run that could not start created a results directory');
 
     const { blocker, port } = await occupyPort();

@@ -18,7 +18,8 @@ export const etcd: Scenario = {
   isQuiet: true,
   needs: ['docker'],
   isLengthy: true,
-  async run({ isShort, id, log }) {
+  measures: 'limits',
+  async run({ isShort, id, log, limit }) {
     await using results = await createTempDirectory();
     const run = async (exit: number, ...args: readonly string[]): Promise<ProcessResult> => {
       const common = ['--target', 'etcd', '--cluster', 'docker', '--results-dir', results.path];
@@ -48,7 +49,7 @@ export const etcd: Scenario = {
       const cut = ['--nemesis', 'partition:leader-minority', '--duration', isShort ? '12s' : '30s'];
       const ended = await run(1, '--read-mode', 'serializable', ...cut);
       for (const line of checkMinorityStaleRead(ended, isShort)) log(line);
-      must(isShort || ended.seconds < DETECTION_SECONDS_MAX, `only after ${ended.seconds} s`);
+      limit('seconds to find a stale read', ended.seconds, { max: DETECTION_SECONDS_MAX });
       await checkRunLog(ended);
     }
   },

@@ -3,9 +3,10 @@ import type { HuntResult } from '../../../experiments/hunt/result.ts';
 import { readRunRecord } from '../../../report/index.ts';
 import type { RunJson } from '../../../report/json.ts';
 import { USER_HISTORIES_DIR } from '../../testing/needs.ts';
-import { createTempDirectory, formatProcessResult, gong, hasJsonResult } from '../gong.ts';
+import { createTempDirectory, gong, requireJsonResult } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
 import { commandOf } from '../message-programs.ts';
-import { must, requireSuccesses, type Scenario } from '../scenario.ts';
+import { must, type Scenario } from '../scenario.ts';
 
 const CASES_DIR = path.join(USER_HISTORIES_DIR, '..');
 const SLOW_TAKEOVER = ['--target', `${CASES_DIR}/new-stores/slow-takeover.mjs`];
@@ -18,7 +19,7 @@ async function performCommand<T>(
   options: Parameters<typeof gong>[1],
 ): Promise<T> {
   const ended = await gong([...args, ...flags.split(' '), '--json'], options);
-  must(hasJsonResult(ended.stdout), formatProcessResult(ended));
+  requireJsonResult(ended);
   return JSON.parse(ended.stdout);
 }
 
@@ -29,16 +30,21 @@ export const slowTakeover: Scenario = {
     'store needs, and a hunt stops at a crash',
   needs: ['cases'],
   isQuiet: true,
-  async run({ isShort, id, log }) {
+  measures: 'rates',
+  async run({ isShort, id, log, requireSuccesses }) {
     await using directory = await createTempDirectory();
     const options = { id, cwd: directory.path };
     const run = (flags: string, env: NodeJS.ProcessEnv = {}) =>
       performCommand<RunJson>(['run', ...SLOW_TAKEOVER], `${flags} --no-html`, { ...options, env });
-    await requireSuccesses(isShort ? [1, 1] : [5, 6], async (seed) => {
-      const { exit, diagnoses } = await run(`${TAKEOVER_FLAGS} --seed ${isShort ? 1 : seed}`);
-      log(`exit ${exit} ${diagnoses?.[0]?.title ?? ''}`);
+    const search = async (seed: number, exits: readonly number[]): Promise<boolean> => {
+      const { exit, diagnoses, gateFailures } = await run(`${TAKEOVER_FLAGS} --seed ${seed}`);
+      const text = `seed ${seed}: exit ${exit} ${diagnoses?.[0]?.title ?? gateFailures[0]?.sentence ?? ''}`;
+      requireExit(exit, exits, text);
+      log(text);
       return exit === 1;
-    });
+    };
+    if (isShort) await search(1, [1]);
+    else await requireSuccesses([5, 6], (seed) => search(seed, [0, 1]));
 
     // A busy machine can depose the leader, and a slow takeover would then refuse every operation.
     const steady = await run('--duration 6s', { TAKEOVER_MS: '0' });
@@ -70,7 +76,8 @@ export const unknownLeader: Scenario = {
     'runs and hunts expose the stale reads of a deposed Maelstrom node that reports no status',
   needs: ['cases', 'python'],
   nightlyOnly: 'it measures how often random runs succeed',
-  async run({ id, log }) {
+  measures: 'rates',
+  async run({ id, log, requireSuccesses }) {
     await using directory = await createTempDirectory();
     const failsWith = async (command: string, bug: string, flags: string): Promise<boolean> => {
       const program = commandOf(`${CASES_DIR}/maelstrom/raft.py`, ...bug.split(' '));

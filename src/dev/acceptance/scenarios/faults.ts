@@ -34,7 +34,8 @@ export const faults: Scenario = {
     'every kind of fault takes effect, for ten seeds, and a replayed schedule repeats the ' +
     'faults within 100 ms',
   isLengthy: true,
-  async run({ isShort, id, log }) {
+  measures: 'limits',
+  async run({ isShort, id, log, limit }) {
     await using results = await createTempDirectory();
     const base = ['run', '--nodes', isShort ? '3' : '5', '--json', '--results-dir', results.path];
     base.push(...(isShort ? ['--duration', '24s', ...LOW_RATE_FLAGS] : ['--duration', '60s']));
@@ -58,7 +59,9 @@ export const faults: Scenario = {
       const again = ['--schedule', directory, '--seed', String(seed + 1000)];
       const second = readInjectedFaults(await run(again));
       const { startNs, effectNs } = compareFaultTimes(first, second);
-      must(isShort || startNs <= TIMING_TOLERANCE_NS, `${startNs} ns off`);
+      limit('milliseconds by which the replay is off', startNs / 1e6, {
+        max: TIMING_TOLERANCE_NS / 1e6,
+      });
       // The delay until a process dies or a link is cut depends on the machine, so it is only
       // reported.
       log(

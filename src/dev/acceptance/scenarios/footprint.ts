@@ -2,7 +2,6 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { claimPorts } from '../../../clusters/local/ports.ts';
 import { defined } from '../../../lib/assert.ts';
-import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { splitArgs } from '../../../lib/text.ts';
 import { asNumber, JsonGatewayClient, toBase64 } from '../../../targets/etcd/gateway.ts';
@@ -10,6 +9,7 @@ import { requireProgram } from '../../../targets/install/find.ts';
 import { Connection } from '../../../targets/redis/connection.ts';
 import { readScriptCalls, writeCallLoggingScript } from '../external-store.ts';
 import { createTempDirectory, gong, startProcess } from '../gong.ts';
+import { awaitParts } from '../concurrency.ts';
 import { waitUntil } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
@@ -43,7 +43,7 @@ export const footprint: Scenario = {
       for (const load of [...ETCD_LOADS, ...(context.isShort ? [] : MORE_ETCD_LOADS)])
         await checkEtcdQuota(load, context);
     };
-    await awaitAllSettled([checkRedis(context), checkQuotas()]);
+    await awaitParts([checkRedis(context), checkQuotas()]);
   },
 };
 

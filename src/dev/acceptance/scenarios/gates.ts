@@ -8,6 +8,7 @@ import {
   createTempDirectory,
   LOW_RATE_FLAGS,
 } from '../gong.ts';
+import { Inconclusive, requireExit, requireNoErrors } from '../inconclusive.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { errorMessage } from '../../../lib/text.ts';
@@ -148,7 +149,7 @@ export const gates: Scenario = {
       log('without faults: exit 0, no election required');
     }
 
-    const broken: string[] = [];
+    const broken: unknown[] = [];
     for (const one of GATE_CASES) {
       if (isShort && one.isShort !== true) continue;
       const args = [
@@ -170,11 +171,11 @@ export const gates: Scenario = {
         log(checkOnlyGateFails(one, ended, isShort));
       } catch (error) {
         // The remaining cases still run, because repeating the scenario takes minutes.
-        broken.push(errorMessage(error));
-        log(`FAILED: ${broken.at(-1)?.split('\n')[0]}`);
+        broken.push(error);
+        log(`FAILED: ${errorMessage(error).split('\n')[0]}`);
       }
     }
-    must(broken.length === 0, broken.join('\n'));
+    requireNoErrors(broken);
   },
 };
 
@@ -185,13 +186,14 @@ function checkOnlyGateFails(
   isShort: boolean,
 ): string {
   const about = `${gate.source} with ${args} (${nemesisDefect})`;
-  must(ended.code === 5, `${about} ended with ${ended.code}\n${ended.stdout}\n${ended.stderr}`);
+  requireExit(ended.code, 5, `${about} ended with ${ended.code}\n${ended.stdout}\n${ended.stderr}`);
   const { gateFailures } = JSON.parse(ended.stdout);
   const names: string[] = gateFailures.map((failure: { gate: string }) => failure.gate);
   const others = names.filter((name) => !gate.test(name));
-  // The short form shares the machine, whose load can make further gates fail.
-  const isExpected = names.length > others.length && (isShort || others.length === 0);
-  must(isExpected, `${about}: ${JSON.stringify(gateFailures)}`);
+  const text = `${about}: ${JSON.stringify(gateFailures)}`;
+  must(names.length > others.length, text);
+  // Load can make further gates fail, and the short form shares the machine.
+  if (!isShort && others.length > 0) throw new Inconclusive(text);
   const message = gateFailures[names.findIndex((name) => gate.test(name))].sentence;
   must(/\bexpected .+: .+/.test(message), `${about} prints no remedy: ${message}`);
   return `${names.join(', ')}: ${message}`;

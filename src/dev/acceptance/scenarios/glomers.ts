@@ -59,7 +59,8 @@ export const glomers: Scenario = {
     'correct nodes pass all parts of Gossip Glomers at 90 % of the requested rate, and a flooding or slow node exits 3',
   needs: ['python'],
   nightlyOnly: 'it checks rates and latencies',
-  async run({ isShort, id, log }) {
+  measures: 'limits',
+  async run({ isShort, id, log, limit }) {
     await using directory = await createTempDirectory();
     const options = { id, cwd: directory.path, exit: 0 };
     const parts = Object.entries(PARTS).filter(([part]) => !isShort || part === '3d');
@@ -71,7 +72,7 @@ export const glomers: Scenario = {
         const share = statistics.okPerSecond / Number(/--rate (\d+)/.exec(line)?.[1] ?? 5);
         const limits = statistics.thresholds.map(({ shown }: { shown: string }) => `, ${shown}`);
         log(`${part}: ${Math.round(100 * share)} % of the rate${limits.join('')}`);
-        must(share >= 0.9, `part ${part} did not reach its rate`);
+        limit(`${part}: share of the rate`, share, { min: 0.9 });
       });
     }
     const flood = `${EFFICIENT} --threshold messages<30`;

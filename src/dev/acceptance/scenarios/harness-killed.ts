@@ -8,6 +8,7 @@ import {
   createTempDirectory,
   LOW_RATE_FLAGS,
 } from '../gong.ts';
+import { unexpectedExit } from '../inconclusive.ts';
 import { assertNoProcessLeft, listTaggedProcesses, waitUntil } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
@@ -20,6 +21,7 @@ export const harnessKilled: Scenario = {
   promise:
     `kill -9 of gong leaves no process after ${CLEANUP_SECONDS_MAX} s, not even a stopped node, ` +
     'and its history can be checked; Ctrl-C saves the run',
+  measures: 'limits',
   async run(context) {
     const old = findOutdatedNodeJs();
     if (old === undefined)
@@ -46,7 +48,8 @@ async function runUntilBusy(id: string, results: string, command = process.execP
     command,
   });
   await waitUntil('clients to run', 120_000, () => {
-    must(run.child.exitCode === null, `gong ended by itself:\n${run.stderrSoFar()}`);
+    if (run.child.exitCode !== null)
+      throw unexpectedExit(run.child.exitCode, `gong ended by itself:\n${run.stderrSoFar()}`);
     if ((run.stderrSoFar().match(/ok\/s/g) ?? []).length < 2) return false;
     const completed = readFileSync(findHistoryPath(results), 'utf8').match(/"type":"ok"/g) ?? [];
     return completed.length > OPS_BEFORE_KILL_MIN;
@@ -60,7 +63,7 @@ function findHistoryPath(results: string): string {
 }
 
 async function checkCleanupAfterKill(
-  { id, isShort, log }: ScenarioContext,
+  { id, log, limit }: ScenarioContext,
   name: string,
   prepare: (id: string) => void,
   command?: string,
@@ -75,7 +78,7 @@ async function checkCleanupAfterKill(
   const began = performance.now();
   await assertNoProcessLeft(id);
   const seconds = (performance.now() - began) / 1000;
-  must(isShort || seconds <= CLEANUP_SECONDS_MAX, `they were gone after ${seconds} s`);
+  limit(`${name}: seconds of the cleanup`, seconds, { max: CLEANUP_SECONDS_MAX });
   await run.ended;
   const checked = await gong(['check', findHistoryPath(results.path), '--json'], { id, exit: 0 });
   const { completed } = JSON.parse(checked.stdout);

@@ -43,6 +43,7 @@ export const histories: Scenario = {
     'recorded histories keep their verdicts when converted to every format and back; damaged ' +
     'ones are rejected with a reason; EDN is read at a third of the speed of JSON Lines, and ' +
     '1 GB of JSON Lines needs under 4 GiB',
+  measures: 'limits',
   async run(context) {
     // The corpus test checks the same verdicts.
     if (!context.isShort) await checkOriginalHistories(context);
@@ -177,7 +178,7 @@ function parseReadingFlags(stderr: string): ReadonlyMap<string, readonly string[
   return advice;
 }
 
-async function checkDamagedInputs({ isShort, id, log }: ScenarioContext): Promise<void> {
+async function checkDamagedInputs({ isShort, id, log, limit }: ScenarioContext): Promise<void> {
   const inputs = isShort ? 400 : 200_000;
   const args = ['src/dev/fuzz/histories/main.ts', '--inputs', String(inputs), '--seed', '7'];
   const run = await startProcess(args, { id, exit: 0 }).ended;
@@ -185,10 +186,10 @@ async function checkDamagedInputs({ isShort, id, log }: ScenarioContext): Promis
   const slowest = [...run.stdout.matchAll(/slowest (?:took|after) (\d+) ms/g)].map(([, ms]) =>
     Number(ms),
   );
-  must(isShort || Math.max(...slowest) < 1000, 'reading one input took more than a second');
+  limit('milliseconds to read the slowest input', Math.max(...slowest), { max: 1000 });
 }
 
-async function checkLargeInputs({ id, log }: ScenarioContext): Promise<void> {
+async function checkLargeInputs({ id, log, limit }: ScenarioContext): Promise<void> {
   await using directory = await createTempDirectory();
   const own = path.join(directory.path, 'large.jsonl');
   const edn = path.join(directory.path, 'large.edn');
@@ -208,7 +209,7 @@ async function checkLargeInputs({ id, log }: ScenarioContext): Promise<void> {
     `EDN is read at ${median(paces.edn).toFixed(0)} MB/s, JSON lines at ${median(paces.own).toFixed(0)}: ` +
       `${share.toFixed(2)} of it`,
   );
-  must(share >= EDN_SPEED_RATIO_MIN, 'less than a third');
+  limit('speed of EDN relative to JSON Lines', share, { min: EDN_SPEED_RATIO_MIN });
   writeGeneratedHistory({ ...REGISTER_HISTORY_OPTIONS, operations: 5_200_000 }, own);
   const { size } = statSync(own);
   must(size > 1e9, `only ${size} bytes`);

@@ -10,8 +10,9 @@ import {
   GONG_PROGRAM,
   ROOT,
   startProcess,
-  hasJsonResult,
+  requireJsonResult,
 } from '../gong.ts';
+import { requireExit, requireNoErrors, unexpectedExit } from '../inconclusive.ts';
 import {
   buildGoRaftStore,
   buildGoShardStore,
@@ -20,13 +21,7 @@ import {
   STORES_DIR,
 } from '../own-stores.ts';
 import { assertNoProcessLeft, listTaggedProcesses, waitUntil } from '../processes.ts';
-import {
-  must,
-  requireSuccesses,
-  type Scenario,
-  type ScenarioContext,
-  selectTargets,
-} from '../scenario.ts';
+import { must, type Scenario, type ScenarioContext, selectTargets } from '../scenario.ts';
 
 const PYSYNCOBJ = `--target ${STORES_DIR}/pysyncobj.ts`;
 const LEASE_STORE = `--target ${STORES_DIR}/lease-store.ts`;
@@ -43,9 +38,9 @@ async function hunt(
   env: NodeJS.ProcessEnv = {},
 ) {
   const args = ['hunt', ...flags.split(' '), '--results-dir', resultsDir, '--json'];
-  const { stdout, stderr } = await gong(args, { id, env });
-  must(hasJsonResult(stdout), stderr);
-  const result: HuntResult = JSON.parse(stdout);
+  const ended = await gong(args, { id, env });
+  requireJsonResult(ended);
+  const result: HuntResult = JSON.parse(ended.stdout);
   const [found] = result.findings;
   const outcome =
     found === undefined
@@ -63,11 +58,12 @@ export const huntStores: Scenario = {
   nightlyOnly: 'it measures how soon a random search succeeds',
   needs: ['pysyncobj'],
   isLengthy: true,
+  measures: 'rates',
   async run(context) {
-    const { id, isShort, log } = context;
+    const { id, log, requireSuccesses } = context;
     await using results = await createTempDirectory();
     const search = (flags: string) => hunt(flags, results.path, context);
-    await requireSuccesses(isShort ? [1, 2] : [9, 10], async (seed) => {
+    await requireSuccesses([9, 10], async (seed) => {
       // The store fails over after 1 s, so this lease leaves stale reads a window of 300 ms.
       const flags = `${LEASE_STORE} --set lease=1.3 --budget 60s --no-shrink --seed ${seed}`;
       return (await search(flags)).exit === 1;
@@ -80,17 +76,18 @@ export const huntStores: Scenario = {
       ['2', 1],
       ['0.8', 0],
     ] as const) {
-      await requireSuccesses(isShort ? [1, 2] : [4, 5], async () => {
+      await requireSuccesses([4, 5], async () => {
         const { code, stdout } = await gong([...replay, '--set', `lease=${lease}`], { id });
         log(`replay with a lease of ${lease} s: ${stdout.trimEnd().split('\n').at(-1)}`);
+        requireExit(code, [0, 1], `the replay exited with ${code}\n${stdout}`);
         return code === exit;
       });
     }
-    await requireSuccesses(isShort ? [1, 2] : [9, 10], async (seed) => {
+    await requireSuccesses([9, 10], async (seed) => {
       const { found } = await search(`${PYSYNCOBJ} --budget 60s --no-shrink --seed ${seed}`);
       return found?.name.includes('violates Raft') === true;
     });
-    await requireSuccesses(isShort ? [1, 2] : [4, 5], async (seed) => {
+    await requireSuccesses([4, 5], async (seed) => {
       const { found } = await search(
         `${PYSYNCOBJ} --budget 5m --shrink-budget 2m --no-protocol-checks --seed ${seed}`,
       );
@@ -125,13 +122,14 @@ export const progressSound: Scenario = {
       shop: `${shop}/target.ts --workload ${shop}/workload.ts --audit`,
     };
     await gong(['target', 'fetch', ETCD], { id, exit: 0 });
-    const failures: string[] = [];
+    const failures: Error[] = [];
     for (const name of selectTargets(Object.keys(targets))) {
       const flags = `--target ${targets[name]} --budget ${isShort ? 1 : 5}m --no-shrink`;
       const { exit, found } = await hunt(flags, path.join(ROOT, 'results'), context, env);
-      if (exit !== 0) failures.push(`${name}: exit ${exit} ${found?.directory ?? ''}`);
+      if (exit !== 0)
+        failures.push(unexpectedExit(exit, `${name}: exit ${exit} ${found?.directory ?? ''}`));
     }
-    must(failures.length === 0, failures.join('\n'));
+    requireNoErrors(failures);
   },
 };
 
@@ -142,8 +140,9 @@ export const huntSound: Scenario = {
     'at most a tenth of their time is inconclusive',
   nightlyOnly: 'a short hunt adds little to the other runs with faults',
   isLengthy: true,
+  measures: 'limits',
   async run(context) {
-    const { id, isShort, has, log } = context;
+    const { id, isShort, has, limit } = context;
     await using directory = await createTempDirectory();
     for (const name of selectTargets(['raft', 'go-raft', 'go-shard', 'etcd'])) {
       const isGo = name.startsWith('go-');
@@ -159,13 +158,11 @@ export const huntSound: Scenario = {
       if (target === ETCD) await gong(['target', 'fetch', ETCD], { id, exit: 0 });
       const flags = `--target ${target} --budget ${isShort ? '1m' : '15m'} --no-shrink`;
       const { exit, found, trialLog } = await hunt(flags, path.join(ROOT, 'results'), context, env);
-      must(exit === 0, `${name}: exit ${exit} ${found?.directory ?? ''}`);
+      requireExit(exit, 0, `${name}: exit ${exit} ${found?.directory ?? ''}`);
       const sumNs = (trials: typeof trialLog): number =>
         trials.reduce((sum, { durationNs = 0 }) => sum + durationNs, 0);
       const share = sumNs(trialLog.filter((one) => one.exit !== 0)) / sumNs(trialLog);
-      const text = `${name}: ${(100 * share).toFixed(1)} % of the time was inconclusive`;
-      log(text);
-      must(isShort || share <= INCONCLUSIVE_SHARE_MAX, text);
+      limit(`${name}: inconclusive share of the time`, share, { max: INCONCLUSIVE_SHARE_MAX });
     }
   },
 };
@@ -195,7 +192,8 @@ async function stopHunt(
   const env = { TMPDIR: directory.path };
   const run = startProcess([GONG_PROGRAM, ...flags.split(' ')], { id, env, cwd: directory.path });
   await waitUntil('two faults to be active', WAIT_MS, () => {
-    must(run.child.exitCode === null, `the hunt ended by itself:\n${run.stderrSoFar()}`);
+    if (run.child.exitCode !== null)
+      throw unexpectedExit(run.child.exitCode, `the hunt ended by itself:\n${run.stderrSoFar()}`);
     const [history] = globSync(`${directory.path}/gong-hunt-*/1/hunt/*/history.jsonl`);
     const starts = history && readFileSync(history, 'utf8').match(/"phase":"start"/g);
     return (starts?.length ?? 0) >= 2;

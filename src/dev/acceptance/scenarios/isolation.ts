@@ -1,8 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { IsolationLevel, IsolationResult } from '../../../../checker/index.ts';
-import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
 import { formatGateFailures, gong, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
+import { Inconclusive, requireExit } from '../inconclusive.ts';
+import { awaitParts } from '../concurrency.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const DETECTION_SECONDS_MAX = 60;
@@ -63,9 +64,10 @@ export const isolation: Scenario = {
   promise:
     'PostgreSQL and MariaDB show the anomalies that each level allows within a minute, and no others; Galera ' +
     'breaks snapshot isolation without faults; raft and etcd stay strictly serializable through ten seeds of faults',
+  measures: 'limits',
   async run(context) {
     const { isShort } = context;
-    await awaitAllSettled(
+    await awaitParts(
       (['postgres', 'mariadb'] as const).map(async (target) => {
         if (!(await context.has(target))) return;
         const cases = CASES_BY_DATABASE[target].filter(
@@ -76,7 +78,7 @@ export const isolation: Scenario = {
     );
     if (!isShort) {
       const targets = (await context.has('etcd')) ? ['raft', 'etcd'] : ['raft'];
-      await awaitAllSettled(targets.map((target) => checkStrictSerializable(target, context)));
+      await awaitParts(targets.map((target) => checkStrictSerializable(target, context)));
     }
   },
 };
@@ -84,25 +86,24 @@ export const isolation: Scenario = {
 async function checkIsolationCase(
   target: string,
   { flags, level, shows, durations = RUN_DURATIONS.long }: IsolationCase,
-  { isShort, id, log }: ScenarioContext,
+  { isShort, id, log, limit }: ScenarioContext,
 ): Promise<void> {
   const name = `${target} ${flags}`;
   const seen = new Set<string>();
   const beganMs = performance.now();
-  let gates = '';
+  let [gates, isPassed] = ['', false];
   for (const duration of isShort ? RUN_DURATIONS.short : durations) {
     const run = await runAtLevel(level, `--target ${name} --duration ${duration}`, id);
     for (const { name: kind, knownAs } of run.anomalies) seen.add(kind).add(knownAs ?? kind);
-    ({ gates } = run);
-    if (!run.isPassed || !shows.every((anomaly) => seen.has(anomaly))) continue;
+    ({ gates, isPassed } = run);
+    if (!isPassed || !shows.every((anomaly) => seen.has(anomaly))) continue;
     const seconds = Math.round((performance.now() - beganMs) / 1000);
-    must(isShort || seconds < DETECTION_SECONDS_MAX, `${name} took ${seconds} s`);
+    limit(`${name}: seconds`, seconds, { max: DETECTION_SECONDS_MAX });
     log(`${name}: keeps ${level}, shows ${[...seen].join(', ') || 'no anomaly'} (${seconds} s)`);
     return;
   }
-  throw new Error(
-    `${name} showed [${[...seen].join(', ')}], expected [${shows.join(', ')}]\n${gates}`,
-  );
+  const message = `${name} showed [${[...seen].join(', ')}], expected [${shows.join(', ')}]\n${gates}`;
+  throw isPassed ? new Error(message) : new Inconclusive(message);
 }
 
 async function checkStrictSerializable(
@@ -113,7 +114,7 @@ async function checkStrictSerializable(
   for (let seed = 1; seed <= 10; seed++) {
     const flags = `--target ${target} ${faults} --seed ${seed} ${LOW_RATE_FLAGS.join(' ')}`;
     const { isPassed, gates, completed } = await runAtLevel('strict-serializable', flags, id);
-    must(isPassed, `${flags} proved nothing\n${gates}`);
+    if (!isPassed) throw new Inconclusive(`${flags} proved nothing\n${gates}`);
     log(`${target}, seed ${seed}: ${completed} transactions under faults, strictly serializable`);
   }
 }
@@ -130,7 +131,7 @@ async function runAtLevel(
   const common = ['run', '--workload', 'list-append', '--json', '--results-dir', results.path];
   const { code, stdout, stderr } = await gong([...common, ...flags.split(' ')], { id });
   const log = await readFile(path.join(results.path, 'latest/run.log'), 'utf8').catch(() => stderr);
-  must(code === 0 || code === 2 || code === 5, `${flags} ended with ${code}\n${log}`);
+  requireExit(code, [0, 2, 5], `${flags} ended with ${code}\n${log}`);
   const result: IsolationResult = JSON.parse(stdout).verdict.transactions;
   must(result.isolation === level, `${flags} was judged at ${result.isolation}, not ${level}`);
   return { ...result, isPassed: code === 0, gates: formatGateFailures(stdout) };

@@ -1,9 +1,11 @@
 import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
+import type { ListedRun } from '../../../report/index.ts';
 import type { RunJson } from '../../../report/json.ts';
 import { readManifest } from '../../../results/manifest.ts';
-import { createTempDirectory, ROOT, runShellScript } from '../gong.ts';
+import { createTempDirectory, gong, ROOT, runShellScript } from '../gong.ts';
+import { Inconclusive, requireExit, requireNoErrors, unexpectedExit } from '../inconclusive.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { packTarball } from '../tarball.ts';
@@ -151,13 +153,19 @@ async function checkClusterTests(
   const twice = source + source.slice(source.indexOf('\ntest('));
   await writeFile(path.join(home, 'booking/twice.test.ts'), twice);
   const both = await shell('booking', `rm -rf results; ${VITEST} --sequence.concurrent twice`);
+  // Vitest exits with 1 whatever the exit codes of the runs were.
+  const listed = await gong(['ls', '--json'], { id, cwd: path.join(home, 'booking'), exit: 0 });
+  const stored: readonly ListedRun[] = JSON.parse(listed.stdout).runs;
+  requireNoErrors(
+    stored.flatMap(({ exit }) => (exit === 0 ? [] : unexpectedExit(exit, both.output))),
+  );
   must(both.exit === 0 && both.output.includes('2 passed'), both.output);
   const runs = path.join(home, 'booking/results/run');
   const [first, second] = await Promise.all(
     (await readdir(runs)).map((name) => readManifest(path.join(runs, name, 'manifest.json'))),
   );
   const apartMs = Date.parse(second?.startedAt ?? '') - Date.parse(first?.startedAt ?? '');
-  must(Math.abs(apartMs) < 10_000, 'the two runs did not overlap');
+  if (!(Math.abs(apartMs) < 10_000)) throw new Inconclusive('the two runs did not overlap');
 
   const endless = source
     .replace('120_000', '6000')
@@ -177,14 +185,15 @@ async function checkCustomFault(shell: Shell, home: string): Promise<void> {
   let found = await search();
   // The bug loses a booking only if a follower that missed one becomes the leader.
   for (let runs = 1; found.exit === 0 && runs < SEARCH_RUNS_MAX; runs++) found = await search();
-  must(found.exit === 1, `the run exited with ${found.exit}`);
+  requireExit(found.exit, 1, `the run exited with ${found.exit}`);
   const page = await readFile(path.join(home, 'booking', found.directory, 'report.html'), 'utf8');
   must(page.includes('./step-down.ts:custom'), 'the page lacks the fault');
   const checked = await shell('booking', `${GONG} check ${found.directory} --workload ./seats.ts`);
   must(checked.exit === 1, checked.output);
   const fixed = await shell('booking', `${run} --schedule ${found.directory} --set takeover=merge`);
   const { exit, faults }: RunJson = JSON.parse(findResultLine(fixed.output));
-  must(exit === 0 && faults[0]?.kind === './step-down.ts', fixed.output);
+  requireExit(exit, 0, fixed.output);
+  must(faults[0]?.kind === './step-down.ts', fixed.output);
 }
 
 async function checkHunts(shell: Shell, home: string, { log }: ScenarioContext): Promise<void> {
@@ -203,9 +212,9 @@ async function checkHunts(shell: Shell, home: string, { log }: ScenarioContext):
     must(replayFile.includes('step-down') === flags.includes('step-down'), replayFile);
     const replay = `${GONG} run --schedule ${finding.replayFile} --no-html`;
     const broken = await shell('booking', `${replay} --until-failure 5`);
-    must(broken.exit === 1, broken.output);
+    requireExit(broken.exit, 1, broken.output);
     const fixed = await shell('booking', `${replay} --until-failure 2 --set takeover=merge`);
-    must(fixed.exit === 0, fixed.output);
+    requireExit(fixed.exit, 0, fixed.output);
     log(
       `hunt ${flags}: found after ${Math.round(finding.foundNs / 1e9)} s, with ${finding.faults} faults`,
     );

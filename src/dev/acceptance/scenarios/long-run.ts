@@ -15,7 +15,8 @@ export const longRun: Scenario = {
   promise:
     'a 10-minute run at the highest rate needs under 500 MB, loses no event, and has its ' +
     'verdict within 10 s of its end',
-  async run({ isShort, id, log }) {
+  measures: 'limits',
+  async run({ isShort, id, log, limit }) {
     await using results = await createTempDirectory();
     await using store = await startStore(id);
     const args = `run --target ${STORE_TARGET_FILE} --endpoints ${store.url} --concurrency 64 --json`;
@@ -35,8 +36,7 @@ export const longRun: Scenario = {
     // The modification times of the two files mark the end of the run and the verdict.
     const [ranMs, judgedMs] = [paths.history, paths.verdict].map((file) => statSync(file).mtimeMs);
     const seconds = ((judgedMs ?? Infinity) - (ranMs ?? 0)) / 1e3;
-    log(`the verdict was there ${seconds.toFixed(1)} s after the last event`);
-    must(isShort || seconds <= VERDICT_SECONDS_MAX, `the verdict took ${seconds} s`);
+    limit('seconds from the last event to the verdict', seconds, { max: VERDICT_SECONDS_MAX });
 
     const answer = await fetch(`${store.url}/health`);
     const served = Object.values((await answer.json()) as Readonly<Record<string, number>>);

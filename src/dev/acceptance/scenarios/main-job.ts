@@ -17,7 +17,8 @@ export const mainJob: Scenario = {
     'npm ci && npm start passes in under 90 s on a fresh clone, and npm start alone in 35 s; ' +
     'npm ci && npm test passes; ' +
     'ten seeds of that run pass, each with an election that a fault caused',
-  async run({ isShort, id, log }) {
+  measures: 'limits',
+  async run({ isShort, id, log, limit }) {
     await using directory = await createTempDirectory();
     const clone = isShort ? ROOT : path.join(directory.path, 'gong');
     // A fresh clone lacks `../shared`, so its tests must be allowed to skip.
@@ -26,7 +27,7 @@ export const mainJob: Scenario = {
     if (!isShort) await sh(`git clone -q ${ROOT} ${clone}`, directory.path);
     const install = isShort ? '' : 'npm ci && ';
     const started = await sh(`node --version && ${install}npm start`, clone);
-    must(isShort || started.seconds < 90, `npm start took ${started.seconds} s`);
+    limit(`seconds of ${install}npm start`, started.seconds, { max: 90 });
     must(/^LINEARIZABLE$/m.test(started.stdout), `no verdict:\n${started.stdout}`);
     const latest = realpathSync(path.join(clone, 'results/latest'));
     for (const file of EXPECTED_RUN_FILES.split(' '))
@@ -35,13 +36,21 @@ export const mainJob: Scenario = {
     log(`npm start from Node ${version}: ${started.seconds.toFixed(1)} s, every file there`);
     if (isShort) return;
     const { seconds } = await sh('npm start', clone);
-    must(seconds <= START_SECONDS_MAX, `npm start alone took ${seconds} s`);
-    log(`npm start alone: ${seconds.toFixed(1)} s`);
+    limit('seconds of npm start alone', seconds, { max: START_SECONDS_MAX });
+    await checkBundleKept(clone, id);
+    log('the first npx gong changed no file of the bundle');
     for (let seed = 1; seed <= 10; seed++) log(await checkSeed(seed, id));
     const tested = await sh('npm ci --ignore-scripts && npm test', clone);
     log(`npm test: ${/Tests\s.*/.exec(stripVTControlCharacters(tested.stdout))?.[0] ?? ''}`);
   },
 };
+
+/** The first `npx gong` of a clone installs a link to it, which runs the script `prepare`. */
+async function checkBundleKept(clone: string, id: string): Promise<void> {
+  const list = "find dist -printf '%p %i %T@\\n' | sort";
+  const script = `${list} >../before && npx --cache ../npm gong --version && ${list} | diff ../before -`;
+  await runShellScript(script, clone, id);
+}
 
 /** Checks that a run follows the plan of its seed and forces an election. Returns a summary. */
 async function checkSeed(seed: number, id: string): Promise<string> {

@@ -9,6 +9,7 @@ import {
   ROOT,
   startProcess,
 } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
 import {
   AS_NOBODY,
   buildHashicorpStore,
@@ -16,7 +17,7 @@ import {
   requireInjectedFaults,
   STORES_DIR,
 } from '../own-stores.ts';
-import { must, type Scenario, selectTargets } from '../scenario.ts';
+import { type Scenario, selectTargets } from '../scenario.ts';
 
 const NETWORK_MS_MAX = 500;
 const SHAPES = ['one', 'minority', 'majority', 'halves', 'ring', 'bridge', 'one-way'];
@@ -43,7 +44,8 @@ export const netnsStores: Scenario = {
     'nodes of dqlite, PySyncObj, raft, etcd and PostgreSQL, whose network is up within 500 ms',
   nightlyOnly: 'the tests of the namespaces check every fault, and package runs without root',
   needs: ['netns', 'dqlite', 'pysyncobj', 'etcd'],
-  async run({ id, log }) {
+  measures: 'limits',
+  async run({ id, log, limit }) {
     await using directory = await createTempDirectory();
     const cwd = directory.path;
     await chmod(cwd, 0o777);
@@ -69,7 +71,7 @@ export const netnsStores: Scenario = {
         const args = [GONG_PROGRAM, 'run', '--target', target, ...options.trim().split(' ')];
         const ended = await runUnprivileged(args);
         const hasCrashed = ended.code === 6 && specs === 'disk:full';
-        must(ended.code === 0 || hasCrashed, `${name}: ${formatProcessResult(ended)}`);
+        if (!hasCrashed) requireExit(ended.code, 0, `${name}: ${formatProcessResult(ended)}`);
         const outcome = hasCrashed
           ? 'crashed on a full disk'
           : requireInjectedFaults(ended.stdout, specs);
@@ -79,8 +81,10 @@ export const netnsStores: Scenario = {
     const timed = await runUnprivileged([
       path.join(ROOT, 'src/clusters/netns/testdata/time-network.ts'),
     ]);
-    must(Number(timed.stdout) <= NETWORK_MS_MAX && timed.code === 0, formatProcessResult(timed));
-    log(`the network of five nodes is up after ${timed.stdout.trim()} ms`);
+    requireExit(timed.code, 0, formatProcessResult(timed));
+    limit('milliseconds to create the network of five nodes', Number(timed.stdout), {
+      max: NETWORK_MS_MAX,
+    });
   },
 };
 
@@ -104,7 +108,7 @@ export const netnsHunts: Scenario = {
         `${ROOT}/results`,
       ];
       const ended = await gong(args, { id, cwd: directory.path });
-      must([0, 1, 3, 6].includes(ended.code ?? -1), formatProcessResult(ended));
+      requireExit(ended.code, [0, 1, 3, 6], formatProcessResult(ended));
       const result: HuntResult = JSON.parse(ended.stdout);
       log(`${result.target}: exit ${result.exit}, ${JSON.stringify(result.trials)}`);
       for (const { name, directory: saved } of result.findings) log(`  ${name}: ${saved}`);

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { NightlyResult } from '../../../experiments/nightly/result.ts';
 import { gong, createTempDirectory } from '../gong.ts';
+import { awaitParts } from '../concurrency.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const WORKLOADS = ['register', 'set', 'kv', 'queue'];
@@ -36,7 +37,7 @@ export const nightlyShards: Scenario = {
 
     // Only simulated runs are equal across machines. They end when all their seeds are done.
     const only = ['--only', 'simulated', '--budget', '1h', '--json'];
-    const [oneText] = await Promise.all([
+    const [oneText] = await awaitParts([
       runNightly('one', ...only),
       ...shardArgs.map((args, i) => runNightly(`machine-${i + 1}`, ...only, ...args)),
     ]);

@@ -14,7 +14,8 @@ export const nightly: Scenario = {
     'command that reproduces the failure',
   nightlyOnly: 'its search must succeed within a time budget',
   isLengthy: true,
-  async run({ isShort, id, log }) {
+  measures: 'limits',
+  async run({ isShort, id, log, limit }) {
     for (let round = 1; round <= (isShort ? 1 : TEST_ROUND_COUNT); round++) {
       await using folder = await createTempDirectory();
       // The short form has few operations on a busy machine, so it loses more writes.
@@ -34,11 +35,8 @@ export const nightly: Scenario = {
       const [finding] = result.findings;
       const again = finding?.again;
       must(again !== undefined && again !== null, 'the finding has no command that reproduces it');
-      // The short form shares the machine and may have no time for three more runs.
-      must(
-        isShort || again.failed >= 3,
-        `the command failed in ${again.failed} of ${again.runs} runs`,
-      );
+      // A busy machine may leave no time for three more runs.
+      limit(`failures in ${again.runs} runs of the command`, again.failed, { min: 3 });
       const directory = path.join(results, 'nights', result.night);
       for (const file of ['summary.md', 'junit.xml', 'night.json']) {
         must(existsSync(path.join(directory, file)), `there is no ${file}`);

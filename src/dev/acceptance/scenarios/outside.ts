@@ -20,6 +20,7 @@ import {
   createTempDirectory,
   LOW_RATE_RAFT_FLAGS,
 } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
 import { listTaggedProcesses } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -74,7 +75,7 @@ export const outside: Scenario = {
         await new Promise((resolve) => setTimeout(resolve, 200));
       }
       const { code, stdout, stderr } = await run.ended;
-      must(code === 0, `${name}: exit ${code}\n${formatGateFailures(stdout)}\n${stderr}`);
+      requireExit(code, 0, `${name}: exit ${code}\n${formatGateFailures(stdout)}\n${stderr}`);
       const open = [...seen].filter((one) => !/^(?:127\.|\[::1\])/.test(one));
       must(open.length === 0, `${name}: these addresses are not on loopback: ${open.join(', ')}`);
       // The reaper and each node have one port.
@@ -188,7 +189,11 @@ async function runInsideContainer(
     await container.start();
     const { StatusCode: code } = await container.wait();
     const [stdout, stderr] = await texts;
-    must(code === 0, `inside a container: exit ${code}\n${formatGateFailures(stdout)}\n${stderr}`);
+    requireExit(
+      code,
+      0,
+      `inside a container: exit ${code}\n${formatGateFailures(stdout)}\n${stderr}`,
+    );
     const { verdict } = JSON.parse(stdout);
     const { NetworkSettings } = await container.inspect();
     const networks = Object.keys(NetworkSettings.Networks);

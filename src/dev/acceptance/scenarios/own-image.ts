@@ -11,6 +11,7 @@ import {
   GONG_PROGRAM,
   startProcess,
 } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
 import {
   buildHashicorpStore,
   HASHICORP_TARGET,
@@ -18,7 +19,7 @@ import {
   STORES_DIR,
 } from '../own-stores.ts';
 import { waitUntil } from '../processes.ts';
-import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+import type { Scenario, ScenarioContext } from '../scenario.ts';
 
 const WAIT_MS = 180_000;
 const ALL_FAULTS = 'partition,kill,loss,disk:full,power';
@@ -77,6 +78,6 @@ async function runWithFaults(
   const duration = `${5 * specs.split(',').length + 4}s`;
   const flags = `--cluster docker --rate 50/s --seed 1 --nemesis ${specs} --duration ${duration} --json`;
   const ended = await gong(['run', '--target', target, ...flags.split(' ')], { id, cwd });
-  must(ended.code === 0, formatProcessResult(ended));
+  requireExit(ended.code, 0, formatProcessResult(ended));
   log(`${path.basename(path.dirname(target))}: ${requireInjectedFaults(ended.stdout, specs)}`);
 }

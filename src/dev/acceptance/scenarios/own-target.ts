@@ -13,6 +13,7 @@ import {
   type StartOptions,
   LOW_RATE_FLAGS,
 } from '../gong.ts';
+import { unexpectedExit } from '../inconclusive.ts';
 import {
   readScriptCalls,
   readExampleTarget,
@@ -174,7 +175,11 @@ async function startScriptedRun(
     cwd: project.path,
   });
   await waitUntil('the script to be called', 120_000, () => {
-    must(running.child.exitCode === null, `gong ended by itself:\n${running.stderrSoFar()}`);
+    if (running.child.exitCode !== null)
+      throw unexpectedExit(
+        running.child.exitCode,
+        `gong ended by itself:\n${running.stderrSoFar()}`,
+      );
     return readScriptCalls(script).length > 0;
   });
   return running;

@@ -28,6 +28,7 @@ export const plantedBugs: Scenario = {
     'time; the same runs pass without the bug',
   nightlyOnly: 'it depends on the luck of a search on real processes',
   isLengthy: true,
+  measures: 'limits',
   async run(context) {
     const { isShort, log } = context;
     const all = [...DEFECTS.values()].filter(({ seenWith }) => seenWith !== undefined);
@@ -61,13 +62,12 @@ export const plantedBugs: Scenario = {
 async function timeDefectDetection(
   { name, breaks }: Defect,
   resultsDir: string,
-  { id, isShort }: ScenarioContext,
+  { id, limit }: ScenarioContext,
 ): Promise<{ readonly seconds: number; readonly withoutIt: string }> {
   const exit = breaks === 'safety' ? 1 : 3;
   const ended = await gong(['run', '--defect', name, '--results-dir', resultsDir], { id, exit });
   const { seconds, stderr } = ended;
-  // The short form shares the machine, so it does not check times.
-  must(isShort || seconds <= DETECTION_SECONDS_MAX, `${name} took ${seconds} s`);
+  limit(`seconds to find ${name}`, seconds, { max: DETECTION_SECONDS_MAX });
   checkReport(path.join(resultsDir, 'latest'), breaks, ended);
   const withoutIt = defined(/^ {2}without +npx gong (.*)$/m.exec(stderr)?.[1], 'the other command');
   return { seconds, withoutIt };

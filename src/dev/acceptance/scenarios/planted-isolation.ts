@@ -15,6 +15,7 @@ const SHORT_FORM_STORES = ['txn-g2-item', 'txn-none'];
 export const plantedIsolation: Scenario = {
   name: 'planted-isolation',
   promise: `gong run --defect finds each store with weaker isolation within ${DETECTION_SECONDS_MAX} s and names the transactions; the correct store passes`,
+  measures: 'limits',
   async run(context) {
     const { isShort, log } = context;
     await using results = await createTempDirectory();
@@ -39,7 +40,7 @@ export const plantedIsolation: Scenario = {
 async function runPlantedStore(
   { name, anomaly }: IsolationBugDefinition,
   args: readonly string[],
-  { id, isShort }: ScenarioContext,
+  { id, isShort, limit }: ScenarioContext,
 ): Promise<number> {
   // Some stores show several anomalies, and the first to occur may be another one.
   const isUntilFound = isShort && anomaly !== undefined;
@@ -49,7 +50,7 @@ async function runPlantedStore(
   const options = { id, exit: anomaly === undefined ? 0 : 1 };
   const command = ['run', '--defect', name, '--json', ...time, ...args];
   const { seconds, stdout } = await gong(command, options);
-  must(isShort || seconds <= DETECTION_SECONDS_MAX, `${name} took ${seconds} s`);
+  limit(`${name}: seconds`, seconds, { max: DETECTION_SECONDS_MAX });
   const { verdict, directory }: RunJson = JSON.parse(stdout);
   const again = await gong(['check', directory], options);
   if (anomaly === undefined) return seconds;

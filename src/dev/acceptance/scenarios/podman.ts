@@ -3,6 +3,7 @@ import path from 'node:path';
 import { connectEngine } from '../../../clusters/docker/engine.ts';
 import type { DoctorJson } from '../../../experiments/doctor/doctor.ts';
 import { GONG_PROGRAM, LOW_RATE_FLAGS, ROOT } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
 import { requireInjectedFaults, STORES_DIR } from '../own-stores.ts';
 import { startPodmanHost } from '../podman-host.ts';
 import { waitUntil } from '../processes.ts';
@@ -35,7 +36,7 @@ export const podman: Scenario = {
     const run = async (exit: number, flags: string): Promise<string> => {
       const code = Number(await host.run(`${gong} ${flags} --json >stdout 2>stderr; echo $?`));
       const stdout = await host.run('cat stdout');
-      must(code === exit, `${flags}: exit ${code}\n${await host.run('cat stderr')}\n${stdout}`);
+      requireExit(code, exit, `${flags}: exit ${code}\n${await host.run('cat stderr')}\n${stdout}`);
       const left = await host.run(LIST_RESOURCES);
       must(left === '', `${flags} left ${left}`);
       return stdout;

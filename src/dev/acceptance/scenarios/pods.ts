@@ -28,6 +28,7 @@ export const pods: Scenario = {
     'kill -9 of Gong leaves it healthy',
   nightlyOnly: 'it downloads and starts Kubernetes',
   needs: ['docker'],
+  measures: 'limits',
   async run(context) {
     const why = await whyKubernetesCannotRun();
     if (why !== undefined) return context.skipPart(why);

@@ -45,6 +45,7 @@ export const raftCompaction: Scenario = {
     'bounded; a snapshot of a million keys does not delay heartbeats',
   isQuiet: true,
   nightlyOnly: 'it measures memory and time; the tests of the Raft driver cover snapshots',
+  measures: 'limits',
   async run(context) {
     await checkCatchUp(context);
     await checkBoundedLog(context);
@@ -150,7 +151,7 @@ async function countLogEntries(nodes: DevCluster, id: NodeId): Promise<number> {
   return log.lastIndex - log.firstIndex + 1;
 }
 
-async function checkSnapshotSlices({ isShort, log }: ScenarioContext): Promise<void> {
+async function checkSnapshotSlices({ isShort, log, limit }: ScenarioContext): Promise<void> {
   const keys = isShort ? 30_000 : 1_000_000;
   const settings = { ...LONG_TIMEOUT_SETTINGS, 'raft.snapshotTrailing': '100' };
   await using directory = await createTempDirectory();
@@ -180,13 +181,8 @@ async function checkSnapshotSlices({ isShort, log }: ScenarioContext): Promise<v
     taken.every((count) => count > 0),
     'a node took no snapshot',
   );
-  // The short form shares the machine, so it does not check times.
-  if (isShort) return;
-  must(cpuMs <= SNAPSHOT_STEP_CPU_MS_MAX, `a slice took ${cpuMs} ms of CPU`);
-  must(
-    withSnapshots <= HEARTBEAT_GAP_RATIO_MAX * without,
-    `the gap grew ${(withSnapshots / without).toFixed(1)} times`,
-  );
+  limit('CPU milliseconds of the longest slice', cpuMs, { max: SNAPSHOT_STEP_CPU_MS_MAX });
+  limit('growth factor of the gap', withSnapshots / without, { max: HEARTBEAT_GAP_RATIO_MAX });
 }
 
 /** Waits until every node has applied the entry at `index`. */

@@ -1,6 +1,6 @@
 import type { ReadModeResult } from '../../../experiments/stale/read-modes.ts';
 import { gong, createTempDirectory } from '../gong.ts';
-import { must, type Scenario } from '../scenario.ts';
+import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { median } from '../../benchmarks/checker/measure.ts';
 
 const MEASUREMENT_ROUND_COUNT = 5;
@@ -11,7 +11,9 @@ export const readModes: Scenario = {
     'one table compares all read modes: only the mode stale returns stale reads, and lease ' +
     'reads at the leader are faster',
   nightlyOnly: 'its runs pass their gates only if the nodes recover in time',
-  async run({ isShort, id, log }) {
+  measures: 'limits',
+  async run(context) {
+    const { isShort, id, log } = context;
     await using results = await createTempDirectory();
     const args = 'stale --read-modes all --nemesis partition:leader-minority --json';
     const size = isShort ? '--nodes 3 --duration 12s' : '--nodes 5 --duration 20s';
@@ -28,15 +30,14 @@ export const readModes: Scenario = {
       must(stale > 0 === (readMode === 'stale'), `${stale} stale reads in the mode ${readMode}`);
     }
     must(document.readModes.length === 3, 'not every mode was run');
-    if (!isShort) await compareReadModesAtLeader(id, results.path, log);
+    if (!isShort) await compareReadModesAtLeader(results.path, context);
   },
 };
 
 /** Alternates the two modes, so that background load affects both alike. */
 async function compareReadModesAtLeader(
-  id: string,
   results: string,
-  log: (text: string) => void,
+  { id, log, limit }: ScenarioContext,
 ): Promise<void> {
   const args =
     'stale --read-modes linearizable,lease --read-from leader --nodes 5 --nemesis none --duration 4s --json';
@@ -52,5 +53,5 @@ async function compareReadModesAtLeader(
   log(
     `reads at the leader, medians of ${MEASUREMENT_ROUND_COUNT} rounds: linearizable ${linearizable} ns, lease ${lease} ns`,
   );
-  must(lease < linearizable, 'reads by a lease were not faster');
+  limit('nanoseconds that a lease saves', linearizable - lease, { min: 1 });
 }

@@ -2,6 +2,7 @@ import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { findIncompatibilities, type StableOutputFields } from '../documents.ts';
 import { ROOT } from '../gong.ts';
+import { Inconclusive, requireNoErrors } from '../inconclusive.ts';
 import {
   type KitCommandCase,
   needsSystemCallFilter,
@@ -18,7 +19,7 @@ import { runConcurrently } from '../concurrency.ts';
 const CONCURRENT_COMMANDS_MAX = 2;
 /**
  * For checks that start a cluster. On a busy machine a run of a few seconds may prove nothing, or lose a port to
- * another process. An incompatible change fails every attempt.
+ * another process. The kits have so many runs that a second attempt at all of them would often be inconclusive too.
  */
 const CLUSTER_CHECK_ATTEMPTS = 4;
 
@@ -31,7 +32,8 @@ export const released: Scenario = {
     'programs written for a release, and data stored by it, work with the installed package ' +
     'and in a checkout',
   startsFirst: true,
-  async run({ id, isShort, log, has }) {
+  async run(context) {
+    const { id, isShort, log, has } = context;
     const hasFilter = await has('seccomp');
     const installed = path.join(await installTarball(id), 'gong');
     for (const root of isShort ? [installed] : [installed, ROOT]) {
@@ -39,8 +41,8 @@ export const released: Scenario = {
         const trial = { kit, root, id };
         log(`${path.basename(kit)}, ${root === ROOT ? 'checkout' : 'installed package'}`);
         await checkLibrary(trial, log);
-        await checkCommandLines(trial, hasFilter, log);
-        await checkNodeDataCompatibility(trial, log);
+        await checkCommandLines(trial, hasFilter, context);
+        await checkNodeDataCompatibility(trial, context);
       }
     }
   },
@@ -61,7 +63,7 @@ async function checkLibrary(trial: ReleaseKitTestContext, log: LogFunction): Pro
 async function checkCommandLines(
   trial: ReleaseKitTestContext,
   hasFilter: boolean,
-  log: LogFunction,
+  { log, note }: ScenarioContext,
 ): Promise<void> {
   const lines = readCommandLines(trial.kit);
   const recorded = readKitJson(trial.kit, 'commands.json') as OutputsByName;
@@ -70,28 +72,30 @@ async function checkCommandLines(
     Object.keys(recorded),
   );
   must(isRecorded, 'commands.json was recorded for other command lines');
-  const failures: string[] = [];
+  const failures: unknown[] = [];
   const check = async (line: KitCommandCase): Promise<void> => {
     const attempt = async (): Promise<void> => {
       const now = { [line.text]: await runCommandLine(line, lines, trial) };
       assertOutputsCompatible(recorded, now);
     };
-    await retryOnFailure(line.type === 'live' ? CLUSTER_CHECK_ATTEMPTS : 1, attempt, log).catch(
-      (error: unknown) => failures.push(String(error)),
-    );
+    await repeatIfInconclusive(
+      line.type === 'live' ? CLUSTER_CHECK_ATTEMPTS : 1,
+      attempt,
+      note,
+    ).catch((error: unknown) => failures.push(error));
   };
   // The lines that start a cluster take longest, so they start first.
   const ordered = lines
     .filter((line) => hasFilter || !needsSystemCallFilter(line, trial.kit))
     .toSorted((a, b) => Number(b.type === 'live') - Number(a.type === 'live'));
   await runConcurrently(ordered, CONCURRENT_COMMANDS_MAX, check);
-  must(failures.length === 0, failures.join('\n'));
+  requireNoErrors(failures);
   log(`${ordered.length} command lines give the recorded exit codes, fields, values and files`);
 }
 
 async function checkNodeDataCompatibility(
   trial: ReleaseKitTestContext,
-  log: LogFunction,
+  { log, note }: ScenarioContext,
 ): Promise<void> {
   const recorded = readKitJson(trial.kit, 'routes.json') as OutputsByName;
   const attempt = async (): Promise<void> => {
@@ -100,7 +104,7 @@ async function checkNodeDataCompatibility(
     must(dropped.length === 0, `not called: ${dropped.join(', ')}`);
     assertOutputsCompatible(recorded, now);
   };
-  await retryOnFailure(CLUSTER_CHECK_ATTEMPTS, attempt, log);
+  await repeatIfInconclusive(CLUSTER_CHECK_ATTEMPTS, attempt, note);
   const routes = Object.keys(recorded).length;
   log(
     `a node keeps the stored values, sessions and locks, and answers ${routes} routes as recorded`,
@@ -118,17 +122,18 @@ function assertOutputsCompatible(recorded: OutputsByName, now: OutputsByName): v
   must(found.length === 0, found.join('\n'));
 }
 
-/** Throws the error of the last attempt if all attempts fail. */
-async function retryOnFailure(
+/** Throws a wrong result at once, and otherwise the error of the last attempt. */
+async function repeatIfInconclusive(
   count: number,
   attempt: () => Promise<void>,
-  log: LogFunction,
+  note: LogFunction,
 ): Promise<void> {
   for (let left = count - 1; left > 0; left--) {
     try {
       return await attempt();
     } catch (error) {
-      log(`trying again after ${String(error).split('\n', 1)[0]}`);
+      if (!(error instanceof Inconclusive)) throw error;
+      note(`repeated ${error.message.split('\n', 1)[0]}`);
     }
   }
   return attempt();

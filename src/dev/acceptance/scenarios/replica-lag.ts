@@ -26,7 +26,10 @@ import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const PATIENT = '--operation-timeout 20s --no-html';
 
-async function createProject(stack: AsyncDisposableStack, { id, isShort, log }: ScenarioContext) {
+async function createProject(
+  stack: AsyncDisposableStack,
+  { id, isShort, log, limit }: ScenarioContext,
+) {
   const { path: directory } = stack.use(await createTempDirectory());
   await chmod(directory, 0o755);
   const start = (line: string, exit: number) =>
@@ -41,18 +44,16 @@ async function createProject(stack: AsyncDisposableStack, { id, isShort, log }: 
     call,
     probe: (store: string, flags?: string, exit?: number) => call(probeLine(store, flags), exit),
 
-    /** The short form only needs the order of magnitude, because other scenarios share its machine. */
+    /** A busy machine adds to the lag, so only the benchmark enforces the accuracy. */
     requireLag: (subject: string, measured: NodeVisibility | undefined, lagMs: number): void => {
       const { p50Ns, resolutionNs } = defined(measured, `${subject} was not measured`);
       const [medianNs, lagNs] = [p50Ns ?? Infinity, lagMs * MILLISECOND];
       const text = `${subject}, lag ${lagMs} ms: median ${formatDuration(medianNs)}, resolution ${formatDuration(resolutionNs ?? 0)}`;
       log(text);
-      must(
-        isShort
-          ? medianNs > lagNs / 3
-          : Math.abs(medianNs - lagNs) <= lagNs / 10 + (resolutionNs ?? 0),
-        text,
-      );
+      must(medianNs > lagNs / 3 && (isShort || medianNs < Infinity), text);
+      limit(`${subject}: error in milliseconds`, Math.abs(medianNs - lagNs) / MILLISECOND, {
+        max: (lagNs / 10 + (resolutionNs ?? 0)) / MILLISECOND,
+      });
     },
 
     /** Pauses the first replica before a probe, or during one, and requires every limit to be broken. */
@@ -103,6 +104,7 @@ export const postgresLag: Scenario = {
     'gong stale measures the configured lags of PostgreSQL standbys, also behind Pgpool-II, and a ' +
     'standby that has stopped breaks every limit',
   needs: ['postgres', 'pgpool'],
+  measures: 'limits',
   async run(context) {
     const { isShort, log } = context;
     await using stack = new AsyncDisposableStack();
@@ -156,6 +158,7 @@ export const replicaLag: Scenario = {
   promise:
     'gong stale measures the lag of replicas of MariaDB and Redis, and finds those that have stopped',
   needs: ['mariadb', 'redis'],
+  measures: 'limits',
   async run(context) {
     for (const [target, start] of [
       ['mariadb', startReplicatedMariadb],
@@ -192,6 +195,7 @@ export const probeUses: Scenario = {
     'the probe runs from a target file, the library and a nightly suite, a benchmark shows a ' +
     'configured lag, and two writable primaries are found',
   needs: ['postgres'],
+  measures: 'limits',
   async run(context) {
     await using stack = new AsyncDisposableStack();
     const { servers, probe, call, requireLag } = await createProject(stack, context);

@@ -4,7 +4,7 @@ import type { HuntResult } from '../../../experiments/hunt/result.ts';
 import type { RunJson } from '../../../report/json.ts';
 import { createTempDirectory, type ProcessResult, ROOT, startProcess } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
-import { must, requireSuccesses, type Scenario, selectTargets } from '../scenario.ts';
+import { must, type Scenario, selectTargets } from '../scenario.ts';
 import { installTarball } from '../tarball.ts';
 
 const SHOP = '--target ./shop/target.ts --workload ./shop/workload.ts';
@@ -107,7 +107,8 @@ export const serviceHunts: Scenario = {
   needs: ['postgres', 'redis'],
   isLengthy: true,
   nightlyOnly: 'its result depends on the speed of the machine',
-  async run({ id, isShort, log }) {
+  measures: 'rates',
+  async run({ id, isShort, log, requireSuccesses }) {
     await using directory = await createTempDirectory();
     const run = await createProject(directory.path, id);
     for (const bug of selectTargets([...Object.keys(BROKEN_INVARIANTS), 'none'])) {
@@ -121,7 +122,7 @@ export const serviceHunts: Scenario = {
         log(`correct: ${trials.passed} trials passed, ${trials.inconclusive} inconclusive`);
         continue;
       }
-      await requireSuccesses(isShort ? [1, 2] : [4, 5], async (seed) => {
+      await requireSuccesses([4, 5], async (seed) => {
         const { stdout } = await run(
           `hunt ${SHOP} --set bug=${bug} --seed ${seed} --budget 2m --no-shrink --json`,
         );

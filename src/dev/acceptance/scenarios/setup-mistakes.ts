@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { createTempDirectory, formatProcessResult, gong } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
 import { STORES_DIR } from '../own-stores.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -104,7 +105,8 @@ export const setupMistakes: Scenario = {
   promise:
     'typical mistakes in a target file exit with 64 and their cause within 10 s, and a store ' +
     'that starts slowly passes',
-  async run({ isShort, id, log }) {
+  measures: 'limits',
+  async run({ isShort, id, log, limit }) {
     await using directory = await createTempDirectory();
     const run = async (members: string, flags = '') => {
       await writeFile(
@@ -120,8 +122,9 @@ export const setupMistakes: Scenario = {
       if (isShort && mistake.isShort !== true) continue;
       const ended = await run(members, flags);
       const text = `${name}: ${formatProcessResult(ended)}`;
-      must(ended.code === 64 && cause.test(ended.stderr.replaceAll(/\s+/g, ' ')), text);
-      must(isShort || waits || ended.seconds < SECONDS_MAX, `${ended.seconds} s for ${text}`);
+      requireExit(ended.code, 64, text);
+      must(cause.test(ended.stderr.replaceAll(/\s+/g, ' ')), text);
+      if (!waits) limit(`${name}: seconds`, ended.seconds, { max: SECONDS_MAX });
       log(`${name}, ${ended.seconds.toFixed(1)} s: ${/^GONG-.*/m.exec(ended.stderr)?.[0]}`);
     }
     if (isShort) return;
@@ -130,7 +133,7 @@ export const setupMistakes: Scenario = {
         return { command: 'sh', args: ['-c', 'sleep 15; exec "$@"', 'sh', command, ...args] }; }`,
       '--duration 8s --threshold ok>50%',
     );
-    must(slow.code === 0, formatProcessResult(slow));
+    requireExit(slow.code, 0, formatProcessResult(slow));
     log('a store that needs 15 s to start: exit 0');
   },
 };

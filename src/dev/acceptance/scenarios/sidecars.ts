@@ -31,6 +31,7 @@ export const sidecars: Scenario = {
     'change its ports; its serializable reads are caught, and a kill -9 of Gong leaves it healthy',
   needs: ['docker'],
   startsFirst: true,
+  measures: 'limits',
   async run(context) {
     const engine = await connectEngine();
     const runId = createRunId(`sidecars-${randomBytes(3).toString('hex')}`);

@@ -38,6 +38,7 @@ export const simulatorDefects: Scenario = {
     'the simulator finds each planted bug within a minute and shrinks its schedule to a ' +
     'quarter; without a bug it finds nothing',
   isLengthy: true,
+  measures: 'limits',
   async run(context) {
     const { isShort, id, log } = context;
     await using results = await createTempDirectory();
@@ -66,7 +67,7 @@ async function checkAllDefectsFound(
   must(rows.length >= PLANTED_BUG_COUNT_MIN, `only ${rows.length} defects were searched`);
   for (const { defect, invariant, seed, wallNs, before, after } of rows) {
     must(invariant !== null, `${defect} was not found`);
-    must(wallNs < WALL_SECONDS_MAX * 1e9, `${defect} took ${wallNs / 1e9} s`);
+    context.limit(`seconds to find ${defect}`, wallNs / 1e9, { max: WALL_SECONDS_MAX });
     // A liveness violation must wait for its time bound, so its schedule cannot become small.
     if (!invariant.startsWith('liveness')) checkScheduleShrunk(defect, before, after);
     log(

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { runPaths } from '../../../results/paths.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 import { createTempDirectory, GONG_PROGRAM, gong, startProcess } from '../gong.ts';
+import { awaitParts } from '../concurrency.ts';
 import { pollPeakMemory } from '../peak-memory.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
@@ -32,6 +33,7 @@ export const soak: Scenario = {
     `with kills, a run of 30 minutes needs at most ${MEMORY_RATIO_MAX} times the memory of one of 3 ` +
     'minutes; in epochs, a late commit passes, and a late violation or a loss of old keys is found',
   isLengthy: true,
+  measures: 'limits',
   async run(context) {
     await using results = await createTempDirectory();
     const run: RunFunction = async (flags, exit) => {
@@ -46,7 +48,7 @@ export const soak: Scenario = {
       return { ...json, okPerSecond: statistics.okPerSecond, peakBytes };
     };
     const workloads = context.isShort ? [] : ['register', 'set', 'list-append'];
-    await Promise.all(workloads.map((workload) => checkFlatMemory(run, workload, context)));
+    await awaitParts(workloads.map((workload) => checkFlatMemory(run, workload, context)));
     await checkLateCommits(run, context);
     await checkLateViolations(run, context);
   },
@@ -75,7 +77,7 @@ async function checkLateCommits(run: RunFunction, context: ScenarioContext): Pro
 }
 
 async function checkLateViolations(run: RunFunction, context: ScenarioContext): Promise<void> {
-  const { isShort, log } = context;
+  const { isShort, limit } = context;
   const flags = `${transactionFlags(context)} --duration 10m --stop-on-violation`;
   // Keys are forgotten only after their epoch was checked.
   const flaws = isShort ? ['loseAfter=1000'] : ['loseAfter=300000', 'forgetAfter=100000'];
@@ -85,15 +87,16 @@ async function checkLateViolations(run: RunFunction, context: ScenarioContext): 
     must(endedEarly?.type === 'violation', `${flaw}: the run was not stopped`);
     // A transaction has 1.25 writes on average.
     const lateSeconds = (verdict.completed - Number(flaw.split('=')[1]) / 1.25) / okPerSecond;
-    log(`${flaw}: the run stopped about ${lateSeconds.toFixed(0)} s after the first loss`);
-    must(isShort || lateSeconds <= STOP_SECONDS_MAX, `${flaw}: the stop took too long`);
+    limit(`${flaw}: seconds from the first loss to the stop`, lateSeconds, {
+      max: STOP_SECONDS_MAX,
+    });
   }
 }
 
 async function checkFlatMemory(
   run: RunFunction,
   workload: string,
-  { log }: ScenarioContext,
+  { log, limit }: ScenarioContext,
 ): Promise<void> {
   const peaks: number[] = [];
   for (const duration of ['3m', '30m']) {
@@ -105,8 +108,8 @@ async function checkFlatMemory(
       `${workload} for ${duration}: ${Math.round(okPerSecond)} operations/s, ` +
         `${(peakBytes / 1e6).toFixed(0)} MB, verdict after ${seconds.toFixed(1)} s`,
     );
-    must(okPerSecond >= RATE_PER_SECOND_MIN, 'the rate is too low for this scenario');
-    must(seconds <= VERDICT_SECONDS_MAX, 'the verdict took too long');
+    limit(`${workload}: operations/s`, okPerSecond, { min: RATE_PER_SECOND_MIN });
+    limit(`${workload}: seconds until the verdict`, seconds, { max: VERDICT_SECONDS_MAX });
     peaks.push(peakBytes);
   }
   const [short = 0, long = Infinity] = peaks;

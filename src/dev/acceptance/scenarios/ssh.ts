@@ -60,6 +60,7 @@ export const ssh: Scenario = {
     'are caught; a kill -9 of Gong or a silent link leaves it healthy and its rules as before',
   needs: ['etcd', 'sshd'],
   startsFirst: true,
+  measures: 'limits',
   async run(context) {
     await using hosts = await startSshHosts(context.id);
     const { run } = hosts;

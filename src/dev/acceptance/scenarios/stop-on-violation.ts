@@ -13,7 +13,8 @@ const STOP_DELAY_SECONDS_MAX = 15;
 export const stopOnViolation: Scenario = {
   name: 'stop-on-violation',
   promise: `with --stop-on-violation gong ends within ${STOP_DELAY_SECONDS_MAX} s of the first violation, with 1`,
-  async run({ isShort, id, log }) {
+  measures: 'limits',
+  async run({ isShort, id, log, limit }) {
     await using results = await createTempDirectory();
     for (let round = 1; round <= (isShort ? 1 : 5); round++) {
       const args = 'run --nodes 5 --read-mode stale --nemesis partition:leader-minority --json';
@@ -30,10 +31,9 @@ export const stopOnViolation: Scenario = {
       // The manifest is written before the history's clock starts, so this overestimates the delay.
       const { startedAt } = JSON.parse(readFileSync(paths.manifest, 'utf8'));
       const seconds = (endedMs - Date.parse(startedAt)) / 1e3 - first / 1e9;
-      must(
-        isShort || seconds <= STOP_DELAY_SECONDS_MAX,
-        `it took ${seconds} s from the first violation to the end`,
-      );
+      limit('seconds from the first violation to the end', seconds, {
+        max: STOP_DELAY_SECONDS_MAX,
+      });
       const again = await gong(['check', directory, '--json'], { id, exit: 1 });
       must(
         JSON.parse(again.stdout).keys.invalid === verdict.keys.invalid,

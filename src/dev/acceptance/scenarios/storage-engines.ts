@@ -1,8 +1,9 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
 import type { RunJson } from '../../../report/json.ts';
-import { createTempDirectory, formatProcessResult, gong, hasJsonResult } from '../gong.ts';
+import { createTempDirectory, formatProcessResult, gong, requireJsonResult } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
+import { awaitParts } from '../concurrency.ts';
 import { STORES_DIR } from '../own-stores.ts';
 import { must, type Scenario, type ScenarioContext, selectTargets } from '../scenario.ts';
 
@@ -52,7 +53,7 @@ async function runEngineStore(
     { id, cwd: directory.path },
   );
   const text = `${JSON.stringify(settings)} under ${faults[0]}: ${formatProcessResult(ended)}`;
-  must(hasJsonResult(ended.stdout), text);
+  requireJsonResult(ended);
   return { ...(JSON.parse(ended.stdout) as RunJson), text };
 }
 
@@ -75,7 +76,8 @@ export const storageEngines: Scenario = {
           text,
         } = await runEngineStore(context, { engine }, faults);
         const injected = all.filter(({ outcome }) => outcome === 'injected');
-        must(exit === 0 && new Set(injected.map(({ kind }) => kind)).size === 2, text);
+        requireExit(exit, 0, text);
+        must(new Set(injected.map(({ kind }) => kind)).size === 2, text);
         log(`${engine}: ${verdict?.completed} operations under ${injected.length} faults`);
       };
       const checkVolatile = async (): Promise<void> => {
@@ -85,11 +87,11 @@ export const storageEngines: Scenario = {
             'power:one!',
           ]);
           // An engine that refuses its damaged files crashes.
-          must(exit === 1 || exit === 6, text);
+          requireExit(exit, [1, 6], text);
           log(`${engine} without syncs: exit ${exit}`);
         }
       };
-      await awaitAllSettled([checkDurable(), checkVolatile()]);
+      await awaitParts([checkDurable(), checkVolatile()]);
     }
   },
 };
@@ -113,10 +115,11 @@ export const storageEvidence: Scenario = {
       const hasAll = gates.every(([name, pattern]) =>
         gateFailures.some(({ gate, sentence }) => gate === name && pattern.test(sentence)),
       );
-      must(exit === (gates.length === 0 ? 0 : 5) && hasAll, text);
+      requireExit(exit, gates.length === 0 ? 0 : 5, text);
+      must(hasAll, text);
       context.log(`${JSON.stringify(settings)} under ${faults.join(', ')}: exit ${exit}`);
     };
-    await awaitAllSettled([
+    await awaitParts([
       check({ place: 'outside' }, ['power:one', 'crash-point:one', 'disk:read-only-all'], {
         'data-power': NO_DATA,
         'data-crash-point': NO_DATA,

@@ -7,10 +7,11 @@ import {
   formatProcessResult,
   gong,
   GONG_PROGRAM,
-  hasJsonResult,
   ROOT,
   startProcess,
+  requireJsonResult,
 } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
 import {
   AS_NOBODY,
   buildGoRaftStore,
@@ -19,7 +20,7 @@ import {
   HASHICORP_TARGET,
   STORES_DIR,
 } from '../own-stores.ts';
-import { must, requireSuccesses, type Scenario, selectTargets } from '../scenario.ts';
+import { must, type Scenario, selectTargets } from '../scenario.ts';
 
 const REDIS = '--target redis --nodes 1 --read-mode primary --set redis.fsync=';
 /** A power failure may end the append-only file in zeros, which Redis refuses to load (redis#5177). */
@@ -96,7 +97,7 @@ export const powerFailures: Scenario = {
         ['run', '--schedule', schedule, ...options.split(' ')],
         env,
       );
-      must(hasJsonResult(ended.stdout), formatProcessResult(ended));
+      requireJsonResult(ended);
       const result: RunJson = JSON.parse(ended.stdout);
       const injected = result.faults.filter(({ outcome }) => outcome === 'injected').length;
       return { ...result, injected, text: formatProcessResult(ended) };
@@ -109,23 +110,24 @@ export const powerFailures: Scenario = {
         const { exit, injected, verdict, directory: saved, text } = await run(flags, left, true);
         const nodeLog = await readFile(path.resolve(cwd, saved, 'logs/n1.log'), 'utf8');
         const isTorn = exit === 6 && name === 'redis' && REDIS_TORN_LOG.test(nodeLog);
-        must((exit === 0 || isTorn) && injected > 0, `${name}: ${text}`);
+        if (!isTorn) requireExit(exit, 0, `${name}: ${text}`);
+        must(injected > 0, `${name}: ${text}`);
         log(
           `${name}: ${verdict?.completed} operations under ${injected} power failures${isTorn ? ', then a torn log' : ''}`,
         );
         left -= injected;
       }
       for (const volatile of VOLATILE.filter((one) => one.name === name)) {
-        await requireSuccesses(isShort ? [1, 1] : [5, 5], async () => {
-          const { exit, injected } = await run(
+        for (let i = 0; i < (isShort ? 1 : 5); i++) {
+          const { exit, injected, text } = await run(
             `${volatile.flags} --progress-timeout 15s`,
             4,
             false,
           );
           log(`${name} without fsync: exit ${exit} after ${injected} power failures`);
           // A store that has lost its whole log may never serve again.
-          return exit === 1 || exit === 3;
-        });
+          requireExit(exit, [1, 3], `${name} without fsync: ${text}`);
+        }
       }
     }
   },
@@ -137,7 +139,8 @@ export const crashPoints: Scenario = {
     'a crash point exposes a log that is compacted before its snapshot is saved, the report names ' +
     'the place, and the replay file of a hunt fails in at least 8 of 10 runs',
   needs: ['seccomp', 'go'],
-  async run({ isShort, id, log }) {
+  measures: 'rates',
+  async run({ isShort, id, log, requireSuccesses }) {
     await using directory = await createTempDirectory();
     const cwd = directory.path;
     const options = { id, cwd, env: { GORAFT_PROGRAM: await buildGoRaftStore(cwd, id) } };
@@ -222,7 +225,7 @@ export const storageHunts: Scenario = {
         cwd: directory.path,
       });
       const allowed = name === 'pysyncobj' ? [1] : [0, 1, 3, 6];
-      must(allowed.includes(ended.code ?? -1), formatProcessResult(ended));
+      requireExit(ended.code, allowed, formatProcessResult(ended));
       const { exit, trials, storage, findings }: HuntResult = JSON.parse(ended.stdout);
       log(
         `${name}: exit ${exit}, ${JSON.stringify(trials)}, ${storage?.tested} of ${storage?.known} sites`,

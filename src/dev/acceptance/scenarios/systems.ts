@@ -1,5 +1,6 @@
 import { gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
-import { must, type Scenario } from '../scenario.ts';
+import { requireNoErrors } from '../inconclusive.ts';
+import type { Scenario } from '../scenario.ts';
 import { TRACK_RECORD_CASES } from '../track-record/cases.ts';
 import { runTrials } from '../track-record/trials.ts';
 
@@ -15,15 +16,21 @@ export const systems: Scenario = {
   isQuiet: true,
   needs: SHORT_MODE_TARGET_NAMES,
   isLengthy: true,
-  async run({ isShort, id, log }) {
+  measures: 'limits',
+  async run({ isShort, id, log, limit }) {
     const cases = TRACK_RECORD_CASES.filter(
       ({ target, finding }) =>
         !isShort ||
         (finding !== undefined && SHORT_MODE_TARGET_NAMES.some((one) => one === target)),
     );
-    const trials = await runTrials(cases, { id, isShort, resultsDir: `${ROOT}/results`, log });
-    const unexpected = trials.filter(({ mismatch }) => mismatch !== undefined);
-    must(unexpected.length === 0, `${unexpected.length} runs ended differently than expected`);
+    const trials = await runTrials(cases, {
+      id,
+      isShort,
+      resultsDir: `${ROOT}/results`,
+      log,
+      limit,
+    });
+    requireNoErrors(trials.flatMap(({ mismatch }) => mismatch ?? []));
   },
 };
 

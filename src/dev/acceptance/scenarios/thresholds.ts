@@ -21,7 +21,8 @@ const FAILING_THRESHOLD = 'p50(read) < 1us';
 export const thresholds: Scenario = {
   name: 'thresholds',
   promise: 'satisfied thresholds pass and a broken one exits 3; each is shown with its value',
-  async run({ isShort, id, log }) {
+  measures: 'limits',
+  async run({ id, log, limit }) {
     await using results = await createTempDirectory();
     const runWithThresholds = (exit: number, ...expressions: readonly string[]) => {
       const args = ['run', '--nodes', '3', '--duration', '6s', '--results-dir', results.path];
@@ -60,7 +61,7 @@ export const thresholds: Scenario = {
     must(refused.stderr.includes('GONG-E172'), refused.stderr);
     const runs = await readdir(path.join(results.path, 'run'));
     must(runs.length === 2, `a run started despite the invalid threshold: ${runs.join(', ')}`);
-    must(isShort || refused.seconds < 10, `it was refused after ${refused.seconds} s`);
+    limit('seconds to refuse an invalid threshold', refused.seconds, { max: 10 });
     log(refused.stderr.split('\n')[0] ?? '');
   },
 };

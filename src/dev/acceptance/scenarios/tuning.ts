@@ -12,7 +12,8 @@ export const tuning: Scenario = {
   promise:
     'with the load of a benchmark, a faster variant that loses writes is disqualified, a cache size ' +
     'matters, a drift causes a warning, and a lag is a metric',
-  async run({ id, isShort, log }) {
+  measures: 'limits',
+  async run({ id, isShort, log, limit }) {
     await using directory = await createTempDirectory();
     const call = createJsonCaller(id, directory.path);
     const lossy = `sweep ${TUNABLE_STORE} --keys 50 --warmup 4s --duration 1s --repeat 1 --variant 'safe: capacity=500' --variant 'lossy: loseEvery=3'`;
@@ -53,7 +54,9 @@ export const tuning: Scenario = {
     const lagging = `--target ${path.join(STORES_DIR, 'lagging/target.mjs')} --set lagMs=300 --set lagMs=1500 --rate 100/s`;
     for (const flags of ["--keys 50 --metric 'visibility(p50)'", "--metric 'staleness(p99)'"]) {
       const [, slowNs] = (await compare(`${lagging} ${flags}`, 4)).primary.estimates;
-      must(Math.abs(Number(slowNs) / 1.5e9 - 1) < 0.2, `the lag was measured as ${slowNs} ns`);
+      limit(`relative error of the lag with ${flags}`, Math.abs(Number(slowNs) / 1.5e9 - 1), {
+        max: 0.2,
+      });
     }
   },
 };

@@ -45,7 +45,8 @@ export const undecided: Scenario = {
   name: 'undecided',
   promise:
     'an intractable history ends as unknown within its budget, and does not mask a violation on another key',
-  async run({ id, log }) {
+  measures: 'limits',
+  async run({ id, log, limit }) {
     await using directory = await createTempDirectory();
     const check = async (name: string, events: readonly object[], flags: readonly string[]) => {
       const file = path.join(directory.path, name);
@@ -56,10 +57,9 @@ export const undecided: Scenario = {
     };
     const hard = await check('hard.jsonl', buildSubsetSumHistory('a'), ['--json']);
     must(hard.code === 2, `exit ${hard.code} for the intractable history: ${hard.stderr}`);
-    must(
-      hard.seconds < CHECK_SECONDS_MAX,
-      `${hard.seconds} s for a budget of ${CHECK_BUDGET_PER_HISTORY}`,
-    );
+    limit(`seconds with a budget of ${CHECK_BUDGET_PER_HISTORY}`, hard.seconds, {
+      max: CHECK_SECONDS_MAX,
+    });
     const verdict = JSON.parse(hard.stdout);
     must(verdict.valid === 'unknown', `it is ${verdict.valid}`);
     const [known] = verdict.unknown;

@@ -6,6 +6,7 @@ import { STORED_OBJECT_TYPES } from '../../../../checker/transactions/testing/sm
 import { writeGeneratedHistory } from '../../benchmarks/checker/measure.ts';
 import { HISTORY_CORPUS_DIR } from '../../testing/needs.ts';
 import { createTempDirectory, formatProcessResult, gong } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { generateRegisterTransactions } from '../../benchmarks/limits/register-scale.ts';
 
@@ -22,6 +23,7 @@ const SLOWDOWN_VS_SERIALIZABLE_MAX = 2;
 export const weakIsolation: Scenario = {
   name: 'weak-isolation',
   promise: 'the weak isolation levels agree with AWDIT and with brute force, and scale',
+  measures: 'limits',
   async run(context) {
     const hasCorpus = await context.has('corpus');
     if (hasCorpus) await checkAwditHistories(context);
@@ -58,20 +60,21 @@ async function checkAwditHistories({ id, log }: ScenarioContext): Promise<void> 
 }
 
 async function compareWithSerializable(
-  { id, log }: ScenarioContext,
+  { id, log, limit }: ScenarioContext,
   name: string,
   file: string,
 ): Promise<void> {
   const measureSeconds = async (level: string): Promise<number> => {
     const result = await gong(['check', file, '--isolation', level], { id });
-    must(result.code === 0, formatProcessResult(result));
+    requireExit(result.code, 0, formatProcessResult(result));
     return result.seconds;
   };
   const reference = await measureSeconds('serializable');
   log(`${name}: 1 M transactions take ${reference.toFixed(1)} s at serializable`);
   for (const level of OPTIONAL_LEVELS) {
     const ratio = (await measureSeconds(level)) / reference;
-    log(`${name}: ${ratio.toFixed(2)} times as long at ${level}`);
-    must(ratio <= SLOWDOWN_VS_SERIALIZABLE_MAX, `${level} is too slow`);
+    limit(`${name}: time at ${level} relative to serializable`, ratio, {
+      max: SLOWDOWN_VS_SERIALIZABLE_MAX,
+    });
   }
 }

@@ -1,6 +1,7 @@
 import { cp } from 'node:fs/promises';
 import path from 'node:path';
 import { formatGateFailures, gong, ROOT, createTempDirectory, hasJsonResult } from '../gong.ts';
+import { requireNoErrors, unexpectedExit } from '../inconclusive.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { runConcurrently } from '../concurrency.ts';
 
@@ -37,7 +38,7 @@ export const workloads: Scenario = {
     const clusters = hasDocker ? TESTED_CLUSTER_KINDS : ['local'];
     const chosen = isShort ? sampleCombinations(names) : allCombinations(names, clusters);
     await using results = await createTempDirectory();
-    const failures: string[] = [];
+    const failures: Error[] = [];
     await runConcurrently(
       chosen.entries(),
       isShort ? 1 : CONCURRENT_RUNS_MAX,
@@ -46,7 +47,7 @@ export const workloads: Scenario = {
         if (failure !== undefined) failures.push(failure);
       },
     );
-    must(failures.length === 0, `${failures.length} of ${chosen.length}:\n${failures.join('\n')}`);
+    requireNoErrors(failures);
   },
 };
 
@@ -74,7 +75,7 @@ async function runCombination(
   seed: number,
   resultsDir: string,
   { id, log }: ScenarioContext,
-): Promise<string | undefined> {
+): Promise<Error | undefined> {
   const name = `${workload}, ${nemesis}, ${cluster}`;
   const flags = `--cluster ${cluster} --workload ${workload} --nemesis ${nemesis}`;
   const args = ['run', ...flags.split(' '), ...COMMON_RUN_FLAGS];
@@ -94,9 +95,10 @@ async function runCombination(
   const command = `gong ${args.join(' ')} --seed ${seed}`;
   const errors = `${formatGateFailures(stdout)}\n${stderr.slice(-2_000)}`;
   // A run without output has no directory.
-  if (!hasJsonResult(stdout)) return `${command} ended with ${code}\n${errors}`;
+  if (!hasJsonResult(stdout))
+    return unexpectedExit(code, `${command} ended with ${code}\n${errors}`);
   const { directory } = JSON.parse(stdout);
   const copy = path.join('results/workloads', path.basename(directory));
   await cp(directory, path.join(ROOT, copy), { recursive: true });
-  return `${command} ended with ${code}, see ${copy}\n${errors}`;
+  return unexpectedExit(code, `${command} ended with ${code}, see ${copy}\n${errors}`);
 }

@@ -10,7 +10,7 @@ test('a track-record row marks an unexpected result and excludes the operations 
   const of = { name: 'store', target: 'store', promise: 'linearizable', flags: '' };
   const trials = [
     { of, seed: 1, seconds: 10.2, operations: 1_200, mismatch: undefined },
-    { of, seed: 2, seconds: 14.7, operations: 900, mismatch: 'exit 1' },
+    { of, seed: 2, seconds: 14.7, operations: 900, mismatch: new Error('exit 1') },
   ];
   expect(buildRows([of], trials)[1]?.slice(2)).toEqual([
     'none',

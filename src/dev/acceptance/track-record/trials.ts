@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { RunJson } from '../../../report/json.ts';
 import { formatGateFailures, gong, hasJsonResult } from '../gong.ts';
+import { requireExit, unexpectedExit } from '../inconclusive.ts';
 import { assertNoProcessLeft, listProcessesInFolder, waitUntil } from '../processes.ts';
-import { must } from '../scenario.ts';
+import type { ScenarioContext } from '../scenario.ts';
 import { runConcurrently } from '../concurrency.ts';
 import { buildRunArgs, type TrackRecordCase } from './cases.ts';
 
@@ -16,14 +17,16 @@ export interface TrackRecordRun {
   readonly seconds: number;
   readonly operations: number;
   /** How the result differs from the expected one, if it does. */
-  readonly mismatch: string | undefined;
+  readonly mismatch: Error | undefined;
 }
 
 export interface TrialOptions {
   /** The tag of every process. */
   readonly id: string;
-  /** Whether to run one seed for each case, with no time limit for a finding. */
+  /** Whether to run one seed for each case. */
   readonly isShort: boolean;
+  /** Receives the time until each finding. Without it, a late finding is a mismatch of the long form. */
+  readonly limit?: ScenarioContext['limit'];
   /** The directory that retains runs with an unexpected result. */
   readonly resultsDir: string;
   readonly log: (line: string) => void;
@@ -45,7 +48,7 @@ export async function runTrials(
   const programs = [...new Set(cases.map(({ target }) => target))];
   log(`fetching the missing programs of ${programs.join(', ')}`);
   const fetched = await gong(['target', 'fetch', ...programs], { id });
-  must(fetched.code === 0 || signal?.aborted === true, fetched.stderr);
+  if (signal?.aborted !== true) requireExit(fetched.code, 0, fetched.stderr);
   const runs = cases.flatMap((of) => {
     const seeds = of.seeds ?? SEED_COUNTS_PER_CASE[of.finding === undefined ? 'clean' : 'finding'];
     return Array.from({ length: isShort ? 1 : seeds }, (_, i) => ({ of, seed: i + 1 }));
@@ -58,7 +61,7 @@ export async function runTrials(
     // An interruption also stops the nodes, so the run says nothing about the system.
     if (isStopped()) return;
     trials.push(trial);
-    const result = trial.mismatch ?? of.finding?.name ?? 'clean';
+    const result = trial.mismatch?.message ?? of.finding?.name ?? 'clean';
     log(`${of.name}, seed ${seed}, ${trial.seconds.toFixed(0)} s: ${result}`);
   });
   await assertNoProcessLeft(id);
@@ -70,7 +73,7 @@ async function runTrial(
   seed: number,
   options: TrialOptions,
 ): Promise<TrackRecordRun> {
-  const { id, isShort, resultsDir } = options;
+  const { id, isShort, resultsDir, limit } = options;
   const scratch = await mkdtemp(path.join(tmpdir(), 'gong-trial-'));
   const where = ['--results-dir', resultsDir, '--suite', 'track-record'];
   const args = [...buildRunArgs(of), '--seed', String(seed), ...where, '--json', '--no-html'];
@@ -85,12 +88,14 @@ async function runTrial(
     problems.push(`exit ${code} ${error}`.trim());
   } else if (finding !== undefined) {
     if (!finding.isIn(run.verdict)) problems.push(`exit ${code}, but no ${finding.name}`);
-    if (!isShort && seconds > DETECTION_SECONDS_MAX) problems.push('found too late');
+    if (limit) limit(`${of.name}: seconds`, seconds, { max: DETECTION_SECONDS_MAX });
+    else if (!isShort && seconds > DETECTION_SECONDS_MAX) problems.push('found too late');
   }
   if (run !== undefined && problems.length === 0) await rm(run.directory, { recursive: true });
   const directoryNote = run === undefined ? '' : ` (${run.directory})`;
-  const mismatch =
-    problems.length === 0 ? undefined : `UNEXPECTED ${problems.join('; ')}${directoryNote}`;
+  const message = `UNEXPECTED ${problems.join('; ')}${directoryNote}`;
+  const error = left.length > 0 ? new Error(message) : unexpectedExit(code, message);
+  const mismatch = problems.length === 0 ? undefined : error;
   return { of, seed, seconds, operations: run?.verdict?.completed ?? 0, mismatch };
 }
 
