@@ -32,7 +32,7 @@ export async function runScenario(
       log(line);
       notes.add(line);
     },
-    skipPart: (why) => void skipped.add(why),
+    skipPart: (why) => void skipped.add(why.replace(/^SKIPPED: /, '')),
     has: (need) => isDependencyPresent(need, context.skipPart),
     limit(subject, figure, bound) {
       requireDeclared('limits');

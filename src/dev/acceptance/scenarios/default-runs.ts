@@ -38,10 +38,8 @@ export const defaultRuns: Scenario = {
     const runs = Number(process.env['GONG_RUNS'] ?? DEFAULT_RUN_COUNT);
     must(Number.isInteger(runs) && runs > 0, 'GONG_RUNS must be a positive integer');
     const failures: Error[] = [];
+    await fetchPrograms(targets, id);
     for (const target of targets) {
-      if (findInCatalog(target) !== undefined) {
-        await gong(['target', 'fetch', target], { id, exit: 0 });
-      }
       for (let run = 1; run <= runs; run++) {
         await using results = await createTempDirectory();
         // These flags change only the output of a run.
@@ -80,9 +78,9 @@ export const defaultBenchmarks: Scenario = {
       ([, make]) => 'launch' in make() && make().functions.includes('write'),
     );
     const failures: Error[] = [];
-    for (const target of selectTargets(measurable.map(([name]) => name))) {
-      if (findInCatalog(target) !== undefined)
-        await gong(['target', 'fetch', target], { id, exit: 0 });
+    const targets = selectTargets(measurable.map(([name]) => name));
+    await fetchPrograms(targets, id);
+    for (const target of targets) {
       const ended = await gong(['bench', '--target', target], options);
       log(`${target}: exit ${ended.code} in ${ended.seconds.toFixed(0)} s`);
       if (ended.code !== 0)
@@ -91,6 +89,12 @@ export const defaultBenchmarks: Scenario = {
     requireNoErrors(failures);
   },
 };
+
+/** A failed download is inconclusive, so it must not follow a wrong result and hide it. */
+async function fetchPrograms(targets: readonly string[], id: string): Promise<void> {
+  for (const target of targets.filter((name) => findInCatalog(name) !== undefined))
+    await gong(['target', 'fetch', target], { id, exit: 0 });
+}
 
 function assessRunResult({ code, stdout, stderr }: ProcessResult): {
   summary: string;

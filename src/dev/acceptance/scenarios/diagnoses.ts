@@ -58,9 +58,8 @@ export const diagnoses: Scenario = {
       problems.push(...findFalseStatements(run.directory, found).map((text) => `${name}: ${text}`));
       if (process.env[RECORD_ENV_VAR]?.split(',').includes(name) === true)
         await saveRecordedRun(run.directory, name);
-    });
+    }).finally(() => must(problems.length === 0, problems.join('\n')));
     log(`${specific} of ${cases.length} cases have a specific diagnosis`);
-    must(problems.length === 0, problems.join('\n'));
     must(specific >= SPECIFIC_SHARE_MIN * cases.length, 'too few diagnoses are specific');
   },
 };

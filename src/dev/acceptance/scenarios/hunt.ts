@@ -122,12 +122,15 @@ export const progressSound: Scenario = {
       shop: `${shop}/target.ts --workload ${shop}/workload.ts --audit`,
     };
     await gong(['target', 'fetch', ETCD], { id, exit: 0 });
-    const failures: Error[] = [];
+    const failures: unknown[] = [];
     for (const name of selectTargets(Object.keys(targets))) {
       const flags = `--target ${targets[name]} --budget ${isShort ? 1 : 5}m --no-shrink`;
-      const { exit, found } = await hunt(flags, path.join(ROOT, 'results'), context, env);
-      if (exit !== 0)
-        failures.push(unexpectedExit(exit, `${name}: exit ${exit} ${found?.directory ?? ''}`));
+      try {
+        const { exit, found } = await hunt(flags, path.join(ROOT, 'results'), context, env);
+        requireExit(exit, 0, `${name}: exit ${exit} ${found?.directory ?? ''}`);
+      } catch (error) {
+        failures.push(error);
+      }
     }
     requireNoErrors(failures);
   },
