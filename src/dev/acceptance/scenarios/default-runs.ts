@@ -10,6 +10,7 @@ import {
   createTempDirectory,
   hasJsonResult,
 } from '../gong.ts';
+import { requireNoErrors, unexpectedExit } from '../inconclusive.ts';
 import { must, type Scenario, selectTargets } from '../scenario.ts';
 
 const DEFAULT_RUN_COUNT = 5;
@@ -36,11 +37,9 @@ export const defaultRuns: Scenario = {
     }
     const runs = Number(process.env['GONG_RUNS'] ?? DEFAULT_RUN_COUNT);
     must(Number.isInteger(runs) && runs > 0, 'GONG_RUNS must be a positive integer');
-    const failures: string[] = [];
+    const failures: Error[] = [];
+    await fetchPrograms(targets, id);
     for (const target of targets) {
-      if (findInCatalog(target) !== undefined) {
-        await gong(['target', 'fetch', target], { id, exit: 0 });
-      }
       for (let run = 1; run <= runs; run++) {
         await using results = await createTempDirectory();
         // These flags change only the output of a run.
@@ -50,10 +49,11 @@ export const defaultRuns: Scenario = {
         log(
           `${target}, run ${run}: exit ${ended.code} in ${ended.seconds.toFixed(0)} s, ${summary}`,
         );
-        if (failure !== undefined) failures.push(`${target}, run ${run}: ${failure}`);
+        if (failure !== undefined)
+          failures.push(unexpectedExit(ended.code, `${target}, run ${run}: ${failure}`));
       }
     }
-    must(failures.length === 0, failures.join('\n'));
+    requireNoErrors(failures);
   },
 };
 
@@ -77,17 +77,24 @@ export const defaultBenchmarks: Scenario = {
     const measurable = [...TARGETS].filter(
       ([, make]) => 'launch' in make() && make().functions.includes('write'),
     );
-    const failures: string[] = [];
-    for (const target of selectTargets(measurable.map(([name]) => name))) {
-      if (findInCatalog(target) !== undefined)
-        await gong(['target', 'fetch', target], { id, exit: 0 });
+    const failures: Error[] = [];
+    const targets = selectTargets(measurable.map(([name]) => name));
+    await fetchPrograms(targets, id);
+    for (const target of targets) {
       const ended = await gong(['bench', '--target', target], options);
       log(`${target}: exit ${ended.code} in ${ended.seconds.toFixed(0)} s`);
-      if (ended.code !== 0) failures.push(`${target}: ${ended.stdout}${ended.stderr}`);
+      if (ended.code !== 0)
+        failures.push(unexpectedExit(ended.code, `${target}: ${ended.stdout}${ended.stderr}`));
     }
-    must(failures.length === 0, failures.join('\n'));
+    requireNoErrors(failures);
   },
 };
+
+/** A failed download is inconclusive, so it must not follow a wrong result and hide it. */
+async function fetchPrograms(targets: readonly string[], id: string): Promise<void> {
+  for (const target of targets.filter((name) => findInCatalog(name) !== undefined))
+    await gong(['target', 'fetch', target], { id, exit: 0 });
+}
 
 function assessRunResult({ code, stdout, stderr }: ProcessResult): {
   summary: string;
