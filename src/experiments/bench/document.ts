@@ -7,7 +7,7 @@ import {
 } from '../../analysis/statistics/load-measurement.ts';
 import type { MeasurementSummary } from '../../analysis/statistics/bench-summary.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
-import type { LoadPhase } from './load/prepare.ts';
+import type { LoadPhase } from './load/populate.ts';
 import type { WrongReads } from './load/read-verifier.ts';
 import type { Shard } from '../sweep/matrix.ts';
 import { usageError } from '../../lib/failure-message.ts';

@@ -11,12 +11,8 @@ import { LoadProcess } from './load/load-process.ts';
 import { OperationStream } from './load/operations.ts';
 import { readBackKeys } from './load/read-back.ts';
 import { sumWrongReads } from './load/read-verifier.ts';
-import {
-  captureCannedResponses,
-  populateKeys,
-  type PrepareOptions,
-  SETUP_CONNECTION_COUNT,
-} from './load/prepare.ts';
+import { populateKeys, SETUP_CONNECTION_COUNT } from './load/populate.ts';
+import { captureCannedResponses, type PrepareOptions } from './load/prepare.ts';
 import { sleepUnlessAborted } from './load/load-timing.ts';
 import { LoadSchedule, PREPARATION_MS } from './load/schedule.ts';
 import { BenchCluster } from './load/store.ts';

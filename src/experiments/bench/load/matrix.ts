@@ -7,7 +7,7 @@ import type { Target } from '../../../contracts/target.ts';
 import { type LatencyBound, KneeSearch } from './knee.ts';
 import { type BenchCombination, measureCombination, type MeasureOptions } from './measure.ts';
 import type { BenchOperation } from './operations.ts';
-import type { LoadPhase } from './prepare.ts';
+import type { LoadPhase } from './populate.ts';
 import type { WrongReads } from './read-verifier.ts';
 
 /** Collects the results while the load runs, so that they survive an error. */
