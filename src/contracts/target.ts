@@ -2,6 +2,7 @@ import type { AnomalyKind, Weakness, WeaknessCondition } from './anomaly.ts';
 import type { IsolationLevel, Json } from '../../checker/index.ts';
 import type { MessageCounts } from '../lib/message.ts';
 import type { ClusterRole, NodeRole } from '../lib/roles.ts';
+import type { BatchLoading } from './batch.ts';
 import type { Client, Completion, Invocation, ServedByMetadata } from './client.ts';
 import type { AdminOutcome, Cluster, MembershipConfig, NodeFiles } from './cluster.ts';
 import type { NemesisDefinition } from './custom-nemesis.ts';
@@ -656,6 +657,8 @@ export interface Target {
   readonly hasCustomClients?: boolean;
   /** True if each client needs a process. */
   readonly hasCostlyClients?: boolean;
+  /** Absent if a benchmark must load its keys with single writes. */
+  readonly batchLoading?: BatchLoading;
   /** Absent if only the target's own clients can talk to it. */
   readonly requests?: TargetRequestBuilder;
   /**

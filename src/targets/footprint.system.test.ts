@@ -1,19 +1,15 @@
 import { describe, expect, test, vi } from 'vitest';
 import { claimPorts } from '../clusters/local/ports.ts';
 import type { Invocation } from '../contracts/client.ts';
-import type { LaunchRequest, LaunchSpec } from '../contracts/target.ts';
+import type { LaunchSpec } from '../contracts/target.ts';
 import { isTestDependencyAvailable } from '../dev/testing/present.ts';
 import { defined } from '../lib/assert.ts';
 import { SECOND } from '../lib/duration.ts';
-import { TARGETS } from './index.ts';
 import { requireProgram } from './install/find.ts';
-import { withKeyPrefix } from './key-prefix.ts';
 import { MYSQL_DRIVER_AND_DIALECT } from './mariadb/wire.ts';
 import { Connection as NatsConnection } from './nats/connection.ts';
 import { PG_DRIVER_AND_DIALECT } from './postgres/wire.ts';
-import { startCluster, WAIT_FOR_OPTIONS } from './redis/testing/cluster.ts';
-import { Connection as SqlConnection } from './sql/connection.ts';
-import type { SqlDriverAndDialect } from './sql/wire.ts';
+import { execute, type Server, startServer } from './testing/one-server.ts';
 
 // The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 300_000 });
@@ -43,49 +39,6 @@ const OBJECTS: Readonly<Record<string, readonly [Invocation, Invocation]>> = {
   ],
 };
 
-/** Starts one node, and returns its target as a run with `--endpoints` has it. */
-async function startServer(
-  name: string,
-  adapt: (spec: LaunchSpec, request: LaunchRequest) => LaunchSpec = (spec) => spec,
-  settings: Readonly<Record<string, string>> = {},
-) {
-  const make = defined(TARGETS.get(name), 'unknown target');
-  await using closing = new AsyncDisposableStack();
-  const own = make();
-  const launch = (request: LaunchRequest): LaunchSpec =>
-    adapt(defined(own.launch?.(request), 'the target cannot start'), request);
-  const cluster = await startCluster(closing, { ...own, launch }, 1);
-  const urls = cluster.nodes.map((node) => cluster.url(node));
-  const [url = ''] = urls;
-  const expectLeader = async (): Promise<void> =>
-    expect(await own.probe(url, timeoutNs)).toMatchObject({ role: 'leader' });
-  if (own.hasLeader === true) await vi.waitFor(expectLeader, WAIT_FOR_OPTIONS);
-  const owned = closing.move();
-  const target = make().withSettings?.(settings, urls) ?? make();
-  const footprint = defined(target.footprint, 'every built-in target has a footprint');
-  const uninspected: string[] = [];
-  const onUninspected = (clause: string): void => void uninspected.push(clause);
-  return {
-    url,
-    target,
-    uninspected,
-    footprint,
-    invoke: async (prefix: string, model: string, invocation: Invocation) => {
-      const options = { model, readMode: target.readModes[0] ?? '', inSessions: false };
-      await using client = withKeyPrefix(target, prefix).connect(url, options);
-      return await client.invoke(invocation, timeoutNs);
-    },
-    async findVolatileData() {
-      const { signal } = new AbortController();
-      return (await footprint.findVolatileData({ urls, timeoutNs, signal, onUninspected }))
-        ?.finding;
-    },
-    [Symbol.asyncDispose]: () => owned.disposeAsync(),
-  };
-}
-
-type Server = Awaited<ReturnType<typeof startServer>>;
-
 async function expectExactRemoval({ url, target, footprint, invoke }: Server): Promise<void> {
   const settings = target.resolveSettings({});
   const { models = [] } = target.promises({ readMode: target.readModes[0] ?? '', settings });
@@ -114,12 +67,6 @@ async function expectExactRemoval({ url, target, footprint, invoke }: Server): P
     }
     expect(kept, model).toEqual(NEIGHBORS);
   }
-}
-
-async function execute(url: string, wire: SqlDriverAndDialect, sql: string, user = 'gong') {
-  const login = { user, database: 'gong', password: '' };
-  using connection = new SqlConnection({ url, portDefault: 0, wire, login });
-  await connection.runInSession(timeoutNs, (query) => query(sql));
 }
 
 for (const [name, need] of [

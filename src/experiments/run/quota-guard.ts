@@ -67,6 +67,17 @@ export class QuotaGuard {
     return this.#stopped.signal;
   }
 
+  /** The reading of the quotas that is in progress. */
+  get renewal(): Promise<void> | undefined {
+    return this.#renewal;
+  }
+
+  /** Returns the share of the remaining allowance that a new key would use; 0 without a quota. */
+  shareOfAllowance(valueBytes: number): number {
+    if (this.#quota === undefined) return 0;
+    return costOfWrite(this.#quota.cost, valueBytes) / (this.#allowedBytes - this.#spentBytes);
+  }
+
   /** Returns false if the write must not be sent. Every later write is then refused too. */
   admitWrite(valueBytes: number, mayBeNewKey: boolean): boolean {
     const quota = this.#quota;

@@ -1,4 +1,5 @@
 import type { Json } from '../../../checker/index.ts';
+import { encodeBatch, type EncodedWrite, WRITE_BATCH } from '../../contracts/batch.ts';
 import type { Completion, Invocation, ServedByMetadata } from '../../contracts/client.ts';
 import type { Command } from '../kv/commands.ts';
 import type { JsonResponseValue } from '../kv/datum.ts';
@@ -267,12 +268,24 @@ export const SUPPORTED_OPERATION_NAMES: readonly string[] = [
 const CONDITIONAL_OPERATION_NAMES = ['cas', 'acquire', 'renew', 'release', 'txn'];
 
 /** Returns the store call for an operation, or undefined if the model has no such operation. */
-export function toStoreCall(
-  model: string,
-  { f, key = 'gong', value }: Invocation,
-): Call | undefined {
+export function toStoreCall(model: string, invocation: Invocation): Call | undefined {
+  const { f, key = 'gong', value } = invocation;
   const translator = TRANSLATORS_BY_MODEL.get(model);
+  if (f === WRITE_BATCH && translator === REGISTER_TRANSLATOR)
+    return toCommandCall({
+      type: 'txn',
+      compares: [],
+      success: encodeBatch(invocation),
+      failure: [],
+    });
   return translator?.functions.includes(f) === true ? translator.call(f, key, value) : undefined;
+}
+
+/** Returns the writes of a transaction that does nothing else, such as that of a `WRITE_BATCH`. */
+export function findBatchWrites(command: Command): readonly EncodedWrite[] | undefined {
+  if (command.type !== 'txn' || command.compares.length > 0) return undefined;
+  const { success } = command;
+  return success.every((one): one is EncodedWrite => one.type === 'put') ? success : undefined;
 }
 
 /** Converts the store's response into the completion that the history records. */

@@ -3,6 +3,7 @@ import { PG_COMPATIBLE_SYSTEM_BASE } from '../postgres/index.ts';
 import { COCKROACH_ISOLATION_QUERIES, requireIsolationLevel } from '../postgres/isolation.ts';
 import { REGISTER_MODELS } from '../sql/operations.ts';
 import { makeSqlTarget } from '../sql/target.ts';
+import { KV_TABLE_NAME } from '../sql/wire.ts';
 import { COCKROACH_OPTION_RULES, cockroachLaunchSpec } from './launch.ts';
 import { findTableInMemory } from './memory-store.ts';
 import { manageOwnCluster } from './own-cluster.ts';
@@ -23,6 +24,8 @@ export function makeCockroachTarget(): Target {
     name: 'cockroachdb',
     portDefault: 26_257,
     otherPorts: [8080, 26_357],
+    // Unlike ANALYZE, this statement exists in version 19.2.
+    analyzeTable: `CREATE STATISTICS gong FROM ${KV_TABLE_NAME}`,
     readModes: ['default', HISTORICAL_READ_MODE],
     readClauses: { [HISTORICAL_READ_MODE]: `AS OF SYSTEM TIME '-${HISTORICAL_READ_AGE_SECONDS}s'` },
     documentedGuarantee: (config, deployment) => ({

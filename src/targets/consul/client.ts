@@ -1,6 +1,7 @@
+import type { EncodedWrite } from '../../contracts/batch.ts';
 import type { Client, ServedByMetadata } from '../../contracts/client.ts';
 import type { ConnectOptions, HttpRequest } from '../../contracts/target.ts';
-import { type Call, toStoreCall } from '../../raft/client/calls.ts';
+import { type Call, findBatchWrites, toStoreCall } from '../../raft/client/calls.ts';
 import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/session-client.ts';
 import { Connection } from '../http/connection.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
@@ -49,6 +50,8 @@ export function connectTo(
   function performCall(call: Call, endMs: number): Promise<AttemptOutcome> | undefined {
     if (call.type === 'read') return call.of === 'value' ? read(call.key, endMs) : undefined;
     const { command } = call;
+    const writes = findBatchWrites(command);
+    if (writes !== undefined) return writeBatch(api, writes, endMs);
     if (command.type === 'put')
       return sendWrite(api, putRequest(command.key, command.value), endMs);
     if (command.type === 'delete') return sendWrite(api, deleteRequest(command.key), endMs);
@@ -77,6 +80,21 @@ async function sendWrite(api: ConsulApi, request: HttpRequest, endMs: number) {
   return response.body.trim() === 'true'
     ? okResult(true)
     : unparsableResponseFailure(response.body);
+}
+
+async function writeBatch(
+  api: ConsulApi,
+  writes: readonly EncodedWrite[],
+  endMs: number,
+): Promise<AttemptOutcome> {
+  const operations = writes.map(({ key, value }) => ({
+    Verb: 'set',
+    Key: key,
+    Value: Buffer.from(value).toString('base64'),
+  }));
+  const result = await api.runTransaction(operations, endMs);
+  if (result.type === 'committed') return okResult(true);
+  return result.type === 'rolled-back' ? { type: 'refused', error: result.error } : result;
 }
 
 /**

@@ -91,6 +91,8 @@ export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls())
     standardPorts: { client: 2379, others: [2380, 2381] },
     readModes: ['linearizable', 'serializable'],
     functions: SUPPORTED_FUNCTIONS,
+    // The default of --max-txn-ops.
+    batchLoading: { keysMax: 128 },
     hasLeader: true,
     // The status has the term of the last applied entry.
     reportsLaggingTerm: true,

@@ -10,7 +10,7 @@ import {
   makeSqlTarget,
   type SqlDatabaseDefinition,
 } from '../sql/target.ts';
-import type { QueryFunction } from '../sql/wire.ts';
+import { KV_TABLE_NAME, type QueryFunction } from '../sql/wire.ts';
 import { mariadbLaunchSpec } from './launch.ts';
 import { findMemoryTable } from './memory-tables.ts';
 import {
@@ -35,6 +35,8 @@ const UNSYNCED_COMMIT_WEAKNESS: Weakness = {
 const INNODB_SYSTEM_BASE = {
   wire: MYSQL_DRIVER_AND_DIALECT,
   portDefault: 3306,
+  // Galera would block the commits of all clients while it replicates a statement without LOCAL.
+  analyzeTable: `ANALYZE LOCAL TABLE ${KV_TABLE_NAME}`,
   levels: ['read-uncommitted', 'read-committed', 'repeatable-read', 'serializable'],
   documentedGuarantee,
   prepareSession: prepareMariadbSession,
@@ -104,6 +106,7 @@ export function makeTidbTarget(): Target {
     name: 'tidb',
     wire: MYSQL_DRIVER_AND_DIALECT,
     portDefault: 4000,
+    analyzeTable: `ANALYZE TABLE ${KV_TABLE_NAME}`,
     otherPorts: [10_080],
     levels: ['read-committed', 'repeatable-read'],
     choices: { txnMode: ['optimistic', 'pessimistic'] },

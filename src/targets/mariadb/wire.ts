@@ -32,7 +32,7 @@ const DEFINITE_ERROR_KIND_BY_ERRNO: ReadonlyMap<number, ErrorKind> = new Map([
   [1698, 'denied'], // The user cannot log in by password.
 ]);
 
-const UPSERT_SQL_PREFIX = `INSERT INTO ${KV_TABLE_NAME} (k, v) VALUES (?, ?) ON DUPLICATE KEY UPDATE v =`;
+const ON_CONFLICT_SQL = 'ON DUPLICATE KEY UPDATE v =';
 
 let driver: Promise<LoginFunction> | undefined;
 
@@ -46,8 +46,8 @@ export const MYSQL_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
   readUrl: readMysqlUrl,
   // The columns are binary, because text comparisons would ignore case.
   createTable: `CREATE TABLE IF NOT EXISTS ${KV_TABLE_NAME} (k VARBINARY(255) PRIMARY KEY, v LONGBLOB NOT NULL) ENGINE=InnoDB`,
-  upsert: `${UPSERT_SQL_PREFIX} VALUES(v)`,
-  append: `${UPSERT_SQL_PREFIX} CONCAT(v, VALUES(v))`,
+  replaceClause: `${ON_CONFLICT_SQL} VALUES(v)`,
+  appendClause: `${ON_CONFLICT_SQL} CONCAT(v, VALUES(v))`,
   loadDriver: () =>
     (driver ??= import('mysql2').then((mysql) => createLoginFunction(mysql.createConnection))),
   runScript: (query, script) => query(script),
@@ -84,10 +84,11 @@ function createLoginFunction(connect: typeof createConnection): LoginFunction {
       async query(sql, parameters = []) {
         // The driver writes buffers in hexadecimal, which is safe in every sql_mode.
         const values = parameters.map((text) => Buffer.from(text));
-        const [result] = await connection.query<RowDataPacket[] | ResultSetHeader>(sql, values);
-        if (!Array.isArray(result)) return { value: undefined, matched: result.affectedRows };
+        const [result] = await connection.query<RowDataPacket[][] | ResultSetHeader>(sql, values);
+        if (!Array.isArray(result))
+          return { value: undefined, rows: [], matched: result.affectedRows };
         const [row] = result;
-        return { value: row === undefined ? undefined : String(row[0]), matched: 0 };
+        return { value: row === undefined ? undefined : String(row[0]), rows: result, matched: 0 };
       },
       logOut: () => void connection.end().catch(() => {}),
     };

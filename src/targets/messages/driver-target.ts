@@ -96,6 +96,7 @@ export function omitClientMembers({
   hasSessions: _hasSessions,
   isolation: _isolation,
   requests: _requests,
+  batchLoading: _batchLoading,
   clientProtocol: _clientProtocol,
   readServerSettings: _readServerSettings,
   ...others

@@ -1,5 +1,7 @@
+import type { EncodedWrite } from '../../contracts/batch.ts';
 import type { Client } from '../../contracts/client.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
+import { findBatchWrites } from '../../raft/client/calls.ts';
 import type { AttemptOutcome } from '../../raft/client/session-client.ts';
 import {
   okResult,
@@ -33,6 +35,8 @@ export function connectTo(url: string, { readMode, model }: ConnectOptions): Cli
       const send: SendRequest = (request) => connection.send(request, endMs);
       if (call.type === 'read') return read(send, call.key);
       const { command } = call;
+      const writes = findBatchWrites(command);
+      if (writes !== undefined) return writeBatch(send, writes);
       if (command.type === 'put') return write(send, command.key, command.value);
       if (command.type === 'delete') return write(send, command.key, null);
       if (command.type === 'cas') return compareAndSet(send, command.key, command);
@@ -77,6 +81,16 @@ async function write(
     body: value ?? '',
     headers,
   });
+  return okResult();
+}
+
+/** Pipelines the writes. All of them end before the batch does, also after an error. */
+async function writeBatch(
+  send: SendRequest,
+  writes: readonly EncodedWrite[],
+): Promise<AttemptOutcome> {
+  const results = await Promise.allSettled(writes.map(({ key, value }) => write(send, key, value)));
+  for (const result of results) if (result.status === 'rejected') throw result.reason;
   return okResult();
 }
 

@@ -26,6 +26,7 @@ export function makeNatsTarget(): Target & LaunchableTarget {
     standardPorts: { client: 4222, others: [6222, 7222, 7422, 8222] },
     readModes: ['leader', 'direct'],
     functions: ['read', 'write', 'cas', 'enqueue', 'dequeue'],
+    batchLoading: { keysMax: 128 },
     hasLeader: true,
     nodesDefault: () => 3,
     versions: makeVersionProvider('nats'),

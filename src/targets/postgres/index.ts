@@ -9,7 +9,7 @@ import {
   type SqlDatabaseDefinition,
   makeSqlTarget,
 } from '../sql/target.ts';
-import { type QueryFunction, type SqlIsolationLevel } from '../sql/wire.ts';
+import { KV_TABLE_NAME, type QueryFunction, type SqlIsolationLevel } from '../sql/wire.ts';
 import { requireIsolationLevel, YUGABYTE_ISOLATION_QUERIES } from './isolation.ts';
 import { containerLaunchSpec, localLaunchSpec } from './launch.ts';
 import { findUnloggedTable } from './unlogged-tables.ts';
@@ -21,9 +21,11 @@ import { prepareCompatibleSession, preparePostgresSession } from './session.ts';
 /** The defaults shared by all systems that use PostgreSQL's protocol. */
 export const PG_COMPATIBLE_SYSTEM_BASE: Pick<
   SqlDatabaseDefinition,
-  'wire' | 'levels' | 'documentedGuarantee' | 'prepareSession' | 'readVersion'
+  'wire' | 'analyzeTable' | 'levels' | 'documentedGuarantee' | 'prepareSession' | 'readVersion'
 > = {
   wire: PG_DRIVER_AND_DIALECT,
+  // Otherwise the first reads would write hint bits, and autovacuum would start during a measurement.
+  analyzeTable: `VACUUM ANALYZE ${KV_TABLE_NAME}`,
   levels: ['read-committed', 'repeatable-read', 'serializable'],
   documentedGuarantee: ({ isolation }) => ({ isolation: toIsolationLevel(isolation) }),
   prepareSession: (query, { isolation }, client) =>
@@ -83,6 +85,7 @@ export function makeYugabyteTarget(): Target {
     ...PG_COMPATIBLE_SYSTEM_BASE,
     name: 'yugabytedb',
     portDefault: 5433,
+    analyzeTable: `ANALYZE ${KV_TABLE_NAME}`,
     prepareSession: async (query, { isolation }, client) => ({
       ...(await prepareCompatibleSession(query, isolation, client)),
       isRolledBack: async (error) => !isYugabyteOutcomeUnknown(error),

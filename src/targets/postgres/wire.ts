@@ -30,7 +30,7 @@ const DEFINITE_ERRORS_BY_SQLSTATE: ReadonlyMap<string, ErrorKind> = new Map([
   ['42501', 'denied'], // The user lacks a privilege.
 ]);
 
-const UPSERT_SQL_PREFIX = `INSERT INTO ${KV_TABLE_NAME} (k, v) VALUES (?, ?) ON CONFLICT (k) DO UPDATE SET v =`;
+const ON_CONFLICT_SQL = 'ON CONFLICT (k) DO UPDATE SET v =';
 
 let driver: Promise<LoginFunction> | undefined;
 
@@ -43,8 +43,8 @@ export const PG_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
   tlsFixes: POSTGRES_TLS_FIXES,
   readUrl: readPostgresUrl,
   createTable: `CREATE TABLE IF NOT EXISTS ${KV_TABLE_NAME} (k TEXT PRIMARY KEY, v TEXT NOT NULL)`,
-  upsert: `${UPSERT_SQL_PREFIX} excluded.v`,
-  append: `${UPSERT_SQL_PREFIX} ${KV_TABLE_NAME}.v || excluded.v`,
+  replaceClause: `${ON_CONFLICT_SQL} excluded.v`,
+  appendClause: `${ON_CONFLICT_SQL} ${KV_TABLE_NAME}.v || excluded.v`,
   loadDriver: () => (driver ??= import('pg').then((pg) => createLoginFunction(pg.Client))),
   runScript: runPostgresScript,
   classifyError(error) {
@@ -75,7 +75,8 @@ function createLoginFunction(Driver: typeof Client): LoginFunction {
     const client = await logIn(Driver, socket, login, reopen);
     return {
       async query(sql, parameters = []) {
-        if (allowsScripts) return client.query(sql).then(() => ({ value: undefined, matched: 0 }));
+        if (allowsScripts)
+          return client.query(sql).then(() => ({ value: undefined, rows: [], matched: 0 }));
         let count = 0;
         const text = parameters.length === 0 ? sql : sql.replaceAll('?', () => `$${++count}`);
         const result = await client.query<[string]>({
@@ -85,7 +86,7 @@ function createLoginFunction(Driver: typeof Client): LoginFunction {
         });
         // Of several statements, the first one only sets the isolation level of the second.
         const { rows, rowCount }: typeof result = Array.isArray(result) ? result[1] : result;
-        return { value: rows[0]?.[0], matched: rowCount ?? 0 };
+        return { value: rows[0]?.[0], rows, matched: rowCount ?? 0 };
       },
       logOut: () => void client.end().catch(() => {}),
     };

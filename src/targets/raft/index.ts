@@ -25,6 +25,7 @@ import {
   modelHasReads,
   SUPPORTED_MODELS,
 } from '../../raft/client/calls.ts';
+import { TXN_OPERATIONS_MAX } from '../../raft/kv/limits.ts';
 import { Connection, type HttpExchangeResult } from '../http/connection.ts';
 import { type JsonObject, parseJsonObject, parseMembers } from '../responses.ts';
 import { hasOwnAddress } from '../relay/announced.ts';
@@ -118,6 +119,7 @@ export function makeRaftTarget(
     dataFiles: ['wal-*', 'snapshot-*'],
     snapshots: { logPattern: /installed the snapshot/ },
     connect: connectTo,
+    batchLoading: { keysMax: TXN_OPERATIONS_MAX },
     requests: {
       buildRequest(invocation, { readMode, model }) {
         const call = toStoreCall(model, invocation);

@@ -1,5 +1,5 @@
 import { assertNever } from '../../lib/assert.ts';
-import type { Call } from '../../raft/client/calls.ts';
+import { type Call, findBatchWrites } from '../../raft/client/calls.ts';
 
 /** The models in which each operation is a single Redis command. */
 export const SUPPORTED_MODELS: readonly string[] = [
@@ -58,12 +58,18 @@ export function toRedisCommand(call: Call, readMode: string): readonly string[] 
       return ['RPUSH', command.key, command.element];
     case 'dequeue':
       return ['LPOP', command.key];
+    case 'txn': {
+      const writes = findBatchWrites(command);
+      if (writes === undefined) return undefined;
+      const args = ['MSET'];
+      for (const { key, value } of writes) args.push(key, value);
+      return args;
+    }
     case 'set-add':
     case 'set-remove':
     case 'acquire':
     case 'renew':
     case 'release':
-    case 'txn':
     case 'open-session':
     case 'keep-session':
     case 'close-session':

@@ -50,6 +50,8 @@ export function makeRedisTarget(
     asServer: { formatUrl: (address) => `redis://${address}` },
     readModes: ['any', 'primary'],
     functions: SUPPORTED_FUNCTIONS,
+    // One MSET of this size blocks a server for less than a millisecond.
+    batchLoading: { keysMax: 500 },
     hasLeader: hasFailover,
     reportsLaggingTerm: true,
     roles: nodeRolesFor(config),

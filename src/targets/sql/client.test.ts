@@ -23,7 +23,7 @@ async function failingAt(
     const [keyword = ''] = sql.split(' ');
     sent.push(keyword);
     if (statements.includes(keyword)) throw Object.assign(new Error('no'), fields);
-    return { value: undefined, matched: 1 };
+    return { value: undefined, rows: [], matched: 1 };
   };
   let isClosed = (): boolean => false;
   const wire: SqlDriverAndDialect = {

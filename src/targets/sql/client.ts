@@ -52,7 +52,7 @@ export function connectTo(options: ClientOptions, model: string): Client {
       try {
         return await connection.runInSession(deadlineNs, (query) => {
           if (invocation.f === 'txn') return attempt.runAsTransaction(query, rules.begin);
-          const isMutation = invocation.f !== 'read';
+          const isMutation = invocation.f !== 'read' && invocation.f !== 'scan';
           // A read that names its own snapshot cannot be part of a transaction.
           const isPlain = !isMutation && options.readClause !== undefined;
           return attempt
@@ -60,7 +60,7 @@ export function connectTo(options: ClientOptions, model: string): Client {
             .catch(async (error: unknown): Promise<Completion> => {
               const lacksTable = options.wire.classifyError(error)?.kind === 'no-table';
               if (isMutation || !lacksTable || !(await rules.readsReplica(query))) throw error;
-              return { type: 'ok', value: null };
+              return { type: 'ok', value: invocation.f === 'scan' ? [] : null };
             });
         });
       } catch (error) {

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Json } from '../../../checker/index.ts';
+import { encodeBatch, WRITE_BATCH } from '../../contracts/batch.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
 import type { Table } from './table.ts';
@@ -13,7 +14,7 @@ const MICRO_OPS_BY_MODEL: ReadonlyMap<string, readonly string[]> = new Map([
   ['rw-transactions', ['r', 'w']],
 ]);
 
-export const SUPPORTED_FUNCTIONS: readonly string[] = ['read', 'write', 'cas', 'txn'];
+export const SUPPORTED_FUNCTIONS: readonly string[] = ['read', 'write', 'cas', 'txn', 'scan'];
 export const SUPPORTED_MODELS: readonly string[] = [
   ...REGISTER_MODELS,
   ...MICRO_OPS_BY_MODEL.keys(),
@@ -44,6 +45,14 @@ function toRegisterOperation(
 ): SqlStatementsRunner | undefined {
   if (f === 'read')
     return async (table) => ({ type: 'ok', value: await table.read(key, readClause) });
+  if (f === 'scan' && typeof value === 'number' && Number.isSafeInteger(value) && value >= 0)
+    return async (table) => ({ type: 'ok', value: await table.scan(key, value, readClause) });
+  if (f === WRITE_BATCH) {
+    return async (table) => {
+      await table.writeBatch(encodeBatch({ f, key, value }));
+      return { type: 'ok', value };
+    };
+  }
   if (f === 'write') {
     return async (table) => {
       await table.write(key, value);

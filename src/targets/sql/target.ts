@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events';
 import type { IsolationLevel } from '../../../checker/index.ts';
 import type { AnomalyKind, Weakness } from '../../contracts/anomaly.ts';
 import type {
@@ -35,6 +36,8 @@ import type { ServerOptions } from '../server-options.ts';
 
 /** The time in which a new stack may still create the user and the database, after a server has denied them. */
 const LOGIN_SETUP_MS = 20_000;
+
+const ANALYZE_TIMEOUT_NS = 600 * SECOND;
 
 type LaunchSpecBuilder = (
   request: LaunchRequest,
@@ -80,6 +83,8 @@ export interface SqlDatabaseDefinition extends SqlSettingsSpec {
   readonly readModes?: readonly string[];
   /** The SQL that follows the table's name in the read of a register, by read mode. */
   readonly readClauses?: Readonly<Record<string, string>>;
+  /** The statement that updates the planner's statistics of Gong's table: see `BatchLoading.finish`. */
+  readonly analyzeTable: string;
   /** Whether a cluster that Gong starts syncs each commit before it acknowledges the commit. */
   isDurable?(nodes: number, servers: ServerSettings): boolean;
   /** Returns the results of `readSettings` that these server options change. */
@@ -247,6 +252,14 @@ export function makeSqlTarget(
       isReplicated: (urls, timeoutNs) =>
         withSession(urls[0] ?? '', timeoutNs, (query) => isReplicated(query, urls.length)),
     }),
+    batchLoading: {
+      keysMax: 1000,
+      async finish(url, signal) {
+        using connection = new Connection(connectionOptions(url));
+        using _abort = addAbortListener(signal, () => connection.destroySocket());
+        await connection.runInSession(ANALYZE_TIMEOUT_NS, (query) => query(system.analyzeTable));
+      },
+    },
     attach() {
       Object.assign(table, { isInUse: false, hasVanished: false });
       return {

@@ -50,6 +50,8 @@ export interface UrlLogin {
 export interface QueryResult {
   /** The first column of the first row; undefined without a row. */
   readonly value: string | undefined;
+  /** The columns are as the driver returns them; `String` gives their text. */
+  readonly rows: readonly (readonly unknown[])[];
   /** The number of rows that a modifying statement matched. */
   readonly matched: number;
 }
@@ -88,10 +90,10 @@ export interface SqlDriverAndDialect {
   /** Reads the URL in a variable as the store's own client does. @throws UserError (`usage`) */
   readUrl(url: string, parsed: EndpointUrl, defaults: LoginDefaults): UrlLogin;
   readonly createTable: string;
-  /** A statement that inserts a key and value, or replaces the value. */
-  readonly upsert: string;
-  /** A statement that inserts a key and value, or appends to the value. */
-  readonly append: string;
+  /** The clause of an INSERT that replaces the value of an existing key. */
+  readonly replaceClause: string;
+  /** The clause of an INSERT that appends to the value of an existing key. */
+  readonly appendClause: string;
   loadDriver(): Promise<LoginFunction>;
   /** Runs a user's script in a session with `allowsScripts`, up to its first error. */
   runScript(query: QueryFunction, script: string): Promise<unknown>;

@@ -1,6 +1,7 @@
+import type { EncodedWrite } from '../../contracts/batch.ts';
 import type { Client } from '../../contracts/client.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
-import type { Call } from '../../raft/client/calls.ts';
+import { type Call, findBatchWrites } from '../../raft/client/calls.ts';
 import type { AttemptOutcome } from '../../raft/client/session-client.ts';
 import { createMultiRequestClient, okResult, NOT_APPLIED_OUTCOME } from '../stepwise/client.ts';
 import {
@@ -56,6 +57,8 @@ function performOperation(
 ): Promise<AttemptOutcome> | undefined {
   if (call.type === 'read') return read(send, znodePathOf(call.key), barrier);
   const { command } = call;
+  const writes = findBatchWrites(command);
+  if (writes !== undefined) return writeBatch(send, writes);
   if (!('key' in command)) return undefined;
   const path = znodePathOf(command.key);
   if (command.type === 'put') return write(send, path, command.value);
@@ -90,6 +93,26 @@ async function write(
   unwrapOrThrowConflict(
     await sendCreatingMissingZnode(send, path, setData(path, value ?? '', version)),
   );
+  return okResult();
+}
+
+/** Creates the znodes in one transaction. They exist only if an earlier attempt has lost its response. */
+async function writeBatch(
+  send: SendRequest,
+  writes: readonly EncodedWrite[],
+): Promise<AttemptOutcome> {
+  const creations = writes.map(({ key, value }) =>
+    createZnodeRequest(znodePathOf(key), value, 'persistent'),
+  );
+  const last = creations.pop();
+  if (last === undefined) return okResult();
+  const result = await sendCreatingMissingZnode(
+    send,
+    ROOT_ZNODE_PATH,
+    multiRequest(creations, last),
+  );
+  if (result !== 'NodeExists') unwrapOrThrowConflict(result);
+  else for (const { key, value } of writes) await write(send, znodePathOf(key), value);
   return okResult();
 }
 

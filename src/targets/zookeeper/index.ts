@@ -37,6 +37,7 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
     standardPorts: { client: 2181, others: [2888, 3888, 7000, 8080] },
     readModes: [...BARRIER_BY_READ_MODE.keys()],
     functions: ['read', 'write', 'cas', 'enqueue', 'dequeue', 'acquire', 'renew', 'release'],
+    batchLoading: { keysMax: 250 },
     hasLeader: true,
     nodesDefault: () => 3,
     versions: makeVersionProvider('zookeeper'),

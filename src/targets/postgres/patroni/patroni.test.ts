@@ -90,13 +90,21 @@ test.each([
   ['leader', ['false', '0000001A0000000000000004']],
   ['follower', ['true', '26']],
 ])('the term of a Patroni %s is its PostgreSQL timeline', async (role, responses) => {
-  const status = await readPatroniStatus(async () => ({ value: responses.shift(), matched: 1 }));
+  const status = await readPatroniStatus(async () => ({
+    value: responses.shift(),
+    rows: [],
+    matched: 1,
+  }));
   expect(status).toEqual({ role, term: 26 });
 });
 
 test('a standby that does not stream yet has no term', async () => {
   const responses = ['true'];
-  const status = await readPatroniStatus(async () => ({ value: responses.shift(), matched: 0 }));
+  const status = await readPatroniStatus(async () => ({
+    value: responses.shift(),
+    rows: [],
+    matched: 0,
+  }));
   expect(status).toEqual({ role: 'follower' });
 });
 

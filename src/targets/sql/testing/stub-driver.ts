@@ -7,7 +7,7 @@ export function stubDriver(
   respond: (sql: string, port: number) => string | undefined,
 ): void {
   const spy = vi.spyOn(wire, 'loadDriver').mockResolvedValue(async (_, { port }) => ({
-    query: async (sql) => ({ value: respond(sql, port), matched: 1 }),
+    query: async (sql) => ({ value: respond(sql, port), rows: [], matched: 1 }),
     logOut() {},
   }));
   onTestFinished(() => spy.mockRestore());
