@@ -48,6 +48,9 @@ export const MYSQL_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
   createTable: `CREATE TABLE IF NOT EXISTS ${KV_TABLE_NAME} (k VARBINARY(255) PRIMARY KEY, v LONGBLOB NOT NULL) ENGINE=InnoDB`,
   replaceClause: `${ON_CONFLICT_SQL} VALUES(v)`,
   appendClause: `${ON_CONFLICT_SQL} CONCAT(v, VALUES(v))`,
+  // With a subquery, MariaDB would read all matching rows for each statement.
+  deleteMatching: (query, pattern, limit) =>
+    query(`DELETE FROM ${KV_TABLE_NAME} WHERE k LIKE ? ORDER BY k LIMIT ${limit}`, [pattern]),
   loadDriver: () =>
     (driver ??= import('mysql2').then((mysql) => createLoginFunction(mysql.createConnection))),
   runScript: (query, script) => query(script),

@@ -71,5 +71,10 @@ async function setSessionLevel(
 /** A query of several statements takes no parameters. An escape string is independent of the server's settings. */
 function inlineParameters(sql: string, parameters: readonly string[] = []): string {
   let next = 0;
-  return sql.replaceAll('?', () => `E'${parameters[next++]?.replaceAll(/['\\]/g, '$&$&')}'`);
+  return sql.replaceAll('?', () => {
+    const text = parameters[next++] ?? '';
+    // The search is several times faster than a replacement that finds nothing, which matters in a batch.
+    const isPlain = !text.includes("'") && !text.includes('\\');
+    return `E'${isPlain ? text : text.replaceAll(/['\\]/g, '$&$&')}'`;
+  });
 }

@@ -45,6 +45,13 @@ export const PG_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
   createTable: `CREATE TABLE IF NOT EXISTS ${KV_TABLE_NAME} (k TEXT PRIMARY KEY, v TEXT NOT NULL)`,
   replaceClause: `${ON_CONFLICT_SQL} excluded.v`,
   appendClause: `${ON_CONFLICT_SQL} ${KV_TABLE_NAME}.v || excluded.v`,
+  deleteMatching(query, pattern, limit) {
+    const matching = `FROM ${KV_TABLE_NAME} WHERE k LIKE ?`;
+    return query(`DELETE ${matching} AND k IN (SELECT k ${matching} LIMIT ${limit})`, [
+      pattern,
+      pattern,
+    ]);
+  },
   loadDriver: () => (driver ??= import('pg').then((pg) => createLoginFunction(pg.Client))),
   runScript: runPostgresScript,
   classifyError(error) {

@@ -25,10 +25,8 @@ export interface SqlFootprintTraits {
   readonly isReplica?: (query: QueryFunction) => Promise<boolean>;
 }
 
-/** Distributed databases limit the size of a transaction. MySQL allows LIMIT only in a derived table. */
-const DELETE_BATCH_SQL = `
-DELETE FROM ${KV_TABLE_NAME} WHERE k LIKE ? AND k IN (
-  SELECT k FROM (SELECT k FROM ${KV_TABLE_NAME} WHERE k LIKE ? LIMIT 2000) AS batch)`;
+/** Distributed databases limit the size of a transaction. */
+const DELETED_ROWS_MAX = 2000;
 
 /** PostgreSQL's `disk_full`, and MySQL's "disk full" and "table is full". */
 const FULL_STORE_PATTERN = extendFullStorePattern(/^(53100|1021|1114) /);
@@ -70,7 +68,7 @@ export function makeSqlFootprint(
         if (isReplica !== undefined && (await connection.runInSession(timeoutNs, isReplica)))
           throw new Error('the server is read-only');
         const deleteBatch = async (query: QueryFunction): Promise<number> =>
-          (await query(DELETE_BATCH_SQL, [`${keyPrefix}%`, `${keyPrefix}%`])).matched;
+          (await options.wire.deleteMatching(query, `${keyPrefix}%`, DELETED_ROWS_MAX)).matched;
         for (let count = 0; ;) {
           const deleted = await connection.runInSession(timeoutNs, deleteBatch).catch((error) => {
             if (options.wire.classifyError(error)?.kind === 'no-table') return 0;

@@ -94,6 +94,8 @@ export interface SqlDriverAndDialect {
   readonly replaceClause: string;
   /** The clause of an INSERT that appends to the value of an existing key. */
   readonly appendClause: string;
+  /** Deletes up to `limit` rows whose keys match a pattern of LIKE, in one statement. */
+  deleteMatching(query: QueryFunction, pattern: string, limit: number): Promise<QueryResult>;
   loadDriver(): Promise<LoginFunction>;
   /** Runs a user's script in a session with `allowsScripts`, up to its first error. */
   runScript(query: QueryFunction, script: string): Promise<unknown>;

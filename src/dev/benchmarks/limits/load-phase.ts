@@ -34,8 +34,8 @@ interface BulkLoader {
 const BULK_LOADERS: readonly BulkLoader[] = [
   {
     name: 'redis',
-    // This is Redis's own default. With a synced log, redis-cli would mostly wait for the disk.
-    settings: { 'redis.server.appendonly': 'no' },
+    // By default, Redis has no log. With a synced one, redis-cli would mostly wait for the disk.
+    settings: { 'redis.fsync': 'never' },
     program: 'redis-cli',
     args: ['--pipe'],
     formatRecord: (key, value) => encodeCommand(['SET', key, value]),
