@@ -4,10 +4,9 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { makeRandom } from '../../lib/prng.ts';
-import { listManualPages } from '../testing/manual.ts';
+import { listHandWrittenPages } from '../testing/manual.ts';
 
 const REPO_ROOT = path.resolve(import.meta.dirname, '../../..');
-const GENERATED_PAGE_PATTERN = /^docs\/reference\/(commands|errors|tables)\.md$/;
 /** Code blocks, headings, comments, images, and the header of a table with its rule. */
 const SKIPPED_PATTERN = /^```[\s\S]*?^```$|^(?:#|<!--|!\[).*|^\|.*\n\|[-:| ]+$/gm;
 /** A table row, or a list item or paragraph with its continuation lines. */
@@ -32,9 +31,9 @@ export function splitStatements(page: string, markdown: string): readonly string
 
 /** Draws uniformly without replacement, and returns the sample in the order of the manual. */
 export function drawStatements(seed: string, count: number): readonly string[] {
-  const all = listManualPages()
-    .filter((page) => !GENERATED_PAGE_PATTERN.test(page))
-    .flatMap((page) => splitStatements(page, readFileSync(path.join(REPO_ROOT, page), 'utf8')));
+  const all = listHandWrittenPages().flatMap((page) =>
+    splitStatements(page, readFileSync(path.join(REPO_ROOT, page), 'utf8')),
+  );
   const drawn = new Set(
     makeRandom(seed)
       .shuffle([...all.keys()])

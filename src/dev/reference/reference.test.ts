@@ -8,6 +8,7 @@ import { ENVIRONMENT_VARIABLES, findVariableNames, INTERNAL_VARIABLES } from './
 import { ERROR_TEXTS } from './error-texts.ts';
 import { describeErrors, formatErrorsPage } from './errors.ts';
 import { listDocumentedFields } from './fields.ts';
+import { formatRaftTablesPage } from './raft-tables.ts';
 import { formatTablesPage } from './tables.ts';
 
 const sources = readSources('{ts,mjs}');
@@ -35,6 +36,10 @@ test('error-texts.ts describes only codes that the product has', () => {
 
 test('the reference tables are current (vitest -u writes them)', async () => {
   await expect(formatTablesPage()).toMatchFileSnapshot(locatePage('tables'));
+});
+
+test('the tables of the Raft store are current (vitest -u writes them)', async () => {
+  await expect(formatRaftTablesPage()).toMatchFileSnapshot(locatePage('raft-tables'));
 });
 
 test('environment.ts describes exactly the environment variables of the product', () => {

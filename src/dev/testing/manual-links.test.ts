@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { listManualPages } from './manual.ts';
+import { listHandWrittenPages, listManualPages } from './manual.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../../..');
 const NO_SOURCES = ['node_modules', 'dist', 'results', '.git'];
@@ -70,11 +70,10 @@ test('the index of the manual links to every page', () => {
   expect(readProse('README.md')).toContain('(docs/index.md');
 });
 
-const GENERATED = ['commands', 'errors', 'tables'].map((name) => `docs/reference/${name}.md`);
 const GUIDE_BYTES_MAX = 12_000;
 const MANUAL_WORDS_MAX = 50_000;
 
-const handWritten = listManualPages().filter((page) => !GENERATED.includes(page));
+const handWritten = listHandWrittenPages();
 
 test.each(handWritten)('%s stays within its size limit', (page) => {
   const { size } = statSync(path.join(ROOT, page));

@@ -24,6 +24,15 @@ export function listManualPages(root: string = REPO_ROOT): readonly string[] {
   return ['README.md', ...docs.toSorted(), 'checker/README.md'];
 }
 
+const GENERATED_PAGES = new Set(
+  ['commands', 'errors', 'raft-tables', 'tables'].map((name) => `docs/reference/${name}.md`),
+);
+
+/** Lists the pages of the manual, except those that `src/dev/reference` generates. */
+export function listHandWrittenPages(): readonly string[] {
+  return listManualPages().filter((page) => !GENERATED_PAGES.has(page));
+}
+
 export function readCodeBlocks(page: string, root: string = REPO_ROOT): readonly CodeBlock[] {
   const text = readFileSync(path.join(root, page), 'utf8');
   let end = 0;

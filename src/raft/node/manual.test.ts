@@ -1,28 +1,11 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { formatMarkdownTable, replaceMarkedSection } from '../../dev/testing/markdown.ts';
-import { SETTING_DEFINITIONS } from './config.ts';
 import { NodeMetrics } from './metrics.ts';
 import { ROUTES } from './routes/index.ts';
 
 const DOCS = path.join(import.meta.dirname, '../../../docs');
-const NODE_PAGE = path.join(DOCS, 'raft/node.md');
 const API = fs.readFileSync(path.join(DOCS, 'raft/api.md'), 'utf8');
-
-test('the settings table in docs/raft/node.md matches the node (vitest -u updates it)', async () => {
-  const settings = formatMarkdownTable([
-    ['setting', 'default', 'takes', 'meaning'],
-    ...SETTING_DEFINITIONS.map(({ name, fallback, form, meaning }) => [
-      `\`${name}\``,
-      `\`${fallback}\``,
-      form,
-      meaning,
-    ]),
-  ]);
-  const page = fs.readFileSync(NODE_PAGE, 'utf8');
-  await expect(replaceMarkedSection(page, 'settings', settings)).toMatchFileSnapshot(NODE_PAGE);
-});
 
 test('docs/raft/api.md documents every API route', () => {
   const rows = API.split('\n').filter((line) => /^\| `(GET|POST|PUT|DELETE) /.test(line));
