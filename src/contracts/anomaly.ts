@@ -42,6 +42,7 @@ export type WeaknessCondition = (typeof WEAKNESS_CONDITIONS)[number];
 
 /** Anomalies that a store's documentation admits as exceptions to its consistency promise. */
 export interface Weakness {
+  /** The kinds of violation that the weakness allows, such as `lost-write`. */
   readonly allows: readonly AnomalyKind[];
   /** The reason, as a clause: `a standby may show commits in another order than the primary`. */
   readonly note: string;

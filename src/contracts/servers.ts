@@ -4,7 +4,7 @@ import type { NodeId } from './names.ts';
 export interface ServerDefinition {
   /** A built-in target, as in `--target`: `redis` or `postgres@18`. */
   readonly target: string;
-  /** The default is 1. */
+  /** The number of nodes of the server. The default is 1. */
   readonly nodes?: number;
   /** The target's settings without its name, such as `{ fsync: 'never' }`. `--set` takes precedence. */
   readonly set?: Readonly<Record<string, string>>;

@@ -20,25 +20,29 @@ export interface NodeAddresses {
 
 /** The parameters for starting one node of a target, including its addresses. */
 export interface LaunchRequest {
+  /** The name of this node, such as `n2`. */
   readonly node: NodeId;
   /** An id that is shared by all nodes of a cluster and differs between clusters. */
   readonly clusterId: string;
   /** The node's private data directory, which survives restarts. */
   readonly dataDir: string;
+  /** The address on which the node must listen. */
   readonly host: string;
+  /** The port on which the node must serve clients. */
   readonly clientPort: number;
+  /** The port on which the node must accept its peers. */
   readonly peerPort: number;
   /**
    * The address at which this node reaches each peer, through a link that Gong can cut. A store
    * whose nodes bypass these ports cannot be partitioned, and the run reports that.
    */
   readonly peers: readonly { readonly id: NodeId; readonly host: string; readonly port: number }[];
-  /** All nodes in order, including this one. */
+  /** The `id`, `host`, `clientPort` and `peerPort` of all nodes in order, including this one. */
   readonly nodes: readonly NodeAddresses[];
   /**
    * For stores whose members advertise one cluster-wide address each, which the per-node addresses
    * in `peers` cannot express. Every connection to these hosts, on any port, must go through the
-   * SOCKS5 proxy, which identifies the sender by the user name in its URL and routes the connection
+   * SOCKS5 `proxy`, which identifies the sender by the user name in its URL and routes the connection
    * to the right link. Absent if `peers` is the same for all nodes.
    */
   readonly common?: {
@@ -123,7 +127,9 @@ export type Role = 'leader' | 'follower' | 'candidate' | 'pre-candidate';
 export interface NodeStatus {
   /** The node's name in the store's own terms, if it has one. */
   readonly id?: string | undefined;
-  /** `role` and `term` are required for a target that has a leader. */
+  /**
+   * `leader`, `follower`, `candidate` or `pre-candidate`. `hasLeader` requires `role` and `term`.
+   */
   readonly role?: Role | undefined;
   /** A number that increases with every leader change: a term, ballot, view or epoch. */
   readonly term?: number | undefined;
@@ -131,8 +137,11 @@ export interface NodeStatus {
   readonly isReadOnly?: boolean | undefined;
   /** The leader that this node knows, named in the store's own terms. */
   readonly leader?: string | undefined;
+  /** The index of the last log entry that the node knows to be committed. */
   readonly commitIndex?: number | undefined;
+  /** The index of the last log entry that the node has applied. */
   readonly lastApplied?: number | undefined;
+  /** The process id, by which the protocol checks notice a restart. */
   readonly pid?: number | undefined;
   /** The number of keys that the process has evicted. An increase is the condition `eviction` of a weakness. */
   readonly evictedKeys?: number | undefined;
@@ -159,11 +168,11 @@ export interface ConnectOptions {
    * `add` to a `counter`.
    */
   readonly model: string;
-  /** Whether the client must hold a session and retry unanswered requests in it; see `Workload`. */
+  /** Whether the client must hold a session, and resend unanswered requests in it. */
   readonly inSessions: boolean;
-  /** See `Workload.resource`. */
+  /** The type of Kubernetes object that the workload uses, if any. */
   readonly resource?: string;
-  /** See `Workload.resultFunctions`. */
+  /** For a custom model: the functions whose result the client must return. */
   readonly resultFunctions?: readonly string[];
   /** True if the client only tests for support of large values. Its errors must not end the run. */
   readonly isProbe?: boolean;
@@ -197,6 +206,7 @@ export interface AttachedClients extends AsyncDisposable {
 }
 
 export interface PromiseContext {
+  /** One of the target's `readModes`. */
   readonly readMode: string;
   /** The settings as returned by `resolveSettings`. */
   readonly settings: Readonly<Record<string, string>>;
@@ -209,8 +219,9 @@ export interface PromiseContext {
   /** True if the workload is checked at the promised isolation level instead of by its model. */
   readonly checksIsolation?: boolean;
   /**
-   * With `--endpoints` or `--compose`: the result of `Target.readServerSettings`. Empty until the servers
-   * are read, as in `--dry-run`. Absent when Gong configures the nodes.
+   * With `--endpoints` or `--compose`: the settings that a built-in target has read from its
+   * servers. Empty until the servers are read, as in `--dry-run`. Absent when Gong configures the
+   * nodes.
    */
   readonly serverSettings?: Readonly<Record<string, string>> | undefined;
   /** True if Gong controls the processes of the nodes, which then restart only through faults. */
@@ -249,13 +260,17 @@ export interface ReadServerSettingsArgs {
  * checked and its violations are reported, but the report notes that the setting allows them.
  */
 export type ConsistencyPromise = (
-  | { readonly consistency: 'linearizable' }
-  /** `note` completes the sentence "with this setting …": `a node answers reads from what it has`. */
   | {
+      /** The store behaves like a single copy of the data. */
+      readonly consistency: 'linearizable';
+    }
+  | {
+      /** The store allows the anomalies in `allows`. */
       readonly consistency: 'weaker';
+      /** Only for `weaker`: the reason, as a clause such as `a cache serves reads`. */
       readonly note: string;
       /**
-       * The kinds of anomaly that the setting allows; by default `stale-read`. Any other kind is a
+       * The kinds of anomaly that `weaker` allows; by default `stale-read`. Any other kind is a
        * violation of the promise. `stale-read` and `lost-write` each include `stale-or-lost`.
        */
       readonly allows?: readonly AnomalyKind[] | undefined;
@@ -690,7 +705,7 @@ export type LaunchableTarget = Required<Pick<Target, 'launch'>>;
  * error that names the file, and the store is never blamed.
  */
 export interface TargetDefinition<Server extends string = string> {
-  /** Defaults to the file name without its extension. */
+  /** The name of the store in results. Defaults to the file name without its extension. */
   readonly name?: string;
   /**
    * The operation functions that `invoke` implements. The `register` workload needs `read`, `write`
@@ -699,34 +714,64 @@ export interface TargetDefinition<Server extends string = string> {
   readonly functions: readonly string[];
   /** The valid values of `--read-mode`, the default first. Defaults to `['default']`. */
   readonly readModes?: readonly string[];
-  /** See `Target.hasLeader`. By default false. */
+  /**
+   * True if the nodes elect a leader, and `probe` returns `role` and `term`. This enables faults
+   * such as `kill:leader`.
+   */
   readonly hasLeader?: boolean;
-  /** See `Target.needsLeader`. Requires `hasLeader`. */
+  /**
+   * Returns true if followers refuse the function `f`, so that Gong sends such final reads only to
+   * the leader. Requires `hasLeader`.
+   */
   needsLeader?(f: string, readMode: string): boolean;
-  /** See `Target.protocol`. Requires `hasLeader`. */
+  /**
+   * Declares that `probe` returns Raft's role and term. Two leaders in one term, or a former leader
+   * with a lower term, then fail the run instead of causing a warning. Requires `hasLeader`.
+   */
   readonly protocol?: 'raft';
-  /** See `Target.survives`. */
+  /**
+   * The faults under which the store keeps its promise, such as `power` or `kill:one`. A hunt draws
+   * these faults. `wipe` is available only if it is listed. Defaults to `['partition', 'kill',
+   * 'pause']`.
+   */
   readonly survives?: readonly string[];
-  /** See `Target.faults`. Each value is the result of `defineNemesis`. */
+  /**
+   * The store's own operations, such as `move-shard`, which become kinds of fault. Each value is
+   * the result of `defineNemesis`. They need no entry in `survives`.
+   */
   readonly faults?: Readonly<Record<string, NemesisDefinition>>;
-  /** See `Target.dataFiles`. */
+  /**
+   * Glob patterns for the files that the fault `damage` corrupts, such as `['wal/*.log']`, relative
+   * to the data directory.
+   */
   readonly dataFiles?: readonly string[];
-  /** See `Target.snapshots`. */
+  /** Lets a hunt confirm that it has made a lagging node install a snapshot. */
   readonly snapshots?: SnapshotTraits;
-  /** See `HuntSettings`. Requires `resolveSettings`. */
+  /** The settings that a hunt applies unless `--set` overrides them. Requires `resolveSettings`. */
   readonly huntSettings?: HuntSettings;
-  /** See `Target.valueBytesMax`. */
+  /**
+   * The length of the longest string that the store keeps intact. The large values of
+   * `workload.largeShare` stay below it, and a limit below 2048 disables them.
+   */
   readonly valueBytesMax?: number;
   /** The number of nodes to start when `--nodes` is omitted. */
   readonly nodes?: number;
-  /** See `Target.roles`. By default all nodes are alike. */
+  /**
+   * The kinds of node, if the store consists of several programs, as in `[{ name: 'pd', nodes: 3,
+   * servesClients: false }, { name: 'tikv' }]`. Gong assigns the nodes in this order. `launch`
+   * finds its role in `roles[node]`, and `kill:role=pd` selects a role. With `--endpoints`, list
+   * only the nodes that serve clients.
+   */
   readonly roles?: readonly NodeRole[];
   /**
    * The servers that Gong starts before the nodes, which are then the instances of a service. Each
    * name is a role, and `--set NAME.SETTING=VALUE` configures its server.
    */
   readonly uses?: Readonly<Record<Server, ServerDefinition>>;
-  /** See `Target.answersAlone`. By default false. */
+  /**
+   * True if a node responds without waiting for its peers, as with asynchronous replication. Gong
+   * then does not require that clients notice a partition or a slow link.
+   */
   readonly answersAlone?: boolean;
   /**
    * True if two clusters can run at once, because the nodes use only the ports and directories of
@@ -735,7 +780,7 @@ export interface TargetDefinition<Server extends string = string> {
   readonly simultaneous?: boolean;
   /** Returns the consistency that the store promises under the given settings. */
   promises(context: PromiseContext): ConsistencyPromise;
-  /** Returns a node's command for `--cluster local` and `netns`. If absent, a run needs `--endpoints`. */
+  /** Returns a node's command for `--cluster local` and `netns`. */
   launch?(request: LaunchRequest & ServerAddresses<Server>): LaunchDefinition;
   /** Describes the nodes for `--cluster docker`. */
   readonly container?: ContainerDefinition;
@@ -746,7 +791,10 @@ export interface TargetDefinition<Server extends string = string> {
   bootstrap?(nodes: readonly StartedNode[]): Promise<void> | void;
   /** The time that the nodes may take to start. Default 30 s, and 60 s in containers. */
   readonly startNsMax?: number;
-  /** See `Target.fatalPatterns`. Applies only to nodes that Gong starts. */
+  /**
+   * A node that Gong has started counts as crashed if it logs a line that matches one of these
+   * patterns, even if it keeps running.
+   */
   readonly fatalPatterns?: readonly RegExp[];
   /**
    * Validates `--set` values and adds defaults; its errors are shown. If absent, there are no
@@ -755,7 +803,7 @@ export interface TargetDefinition<Server extends string = string> {
   resolveSettings?(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
   /** The names of the settings that `connect` applies. With `--endpoints`, any other setting causes a warning. */
   readonly clientSettings?: readonly string[];
-  /** See `Target.electionTimeoutNsMax`. Default 5 s. */
+  /** Returns the longest time that the store needs to detect a dead leader. Default 5 s. */
   electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
   /**
    * Checks whether a node is serving; `{}` is a sufficient response. Undefined, a rejection or no
@@ -791,9 +839,17 @@ export interface DriverTargetDefinition extends Partial<Omit<TargetDefinition, '
  * directory, then against the directory of the target file.
  */
 export interface LaunchDefinition {
+  /** A program in `PATH`, or its path. Its output goes to `logs/<node>.log`. */
   readonly command: string;
+  /** The arguments. A path inside an argument, as in `--config=./file`, stays unchanged. */
   readonly args?: readonly string[];
+  /**
+   * The working directory, by default Gong's. Use `dataDir` for a store that writes into its
+   * working directory. Relative arguments then name files in `dataDir`, except for scripts such as
+   * `./store.py`, so pass a configuration file by its absolute path.
+   */
   readonly cwd?: string;
+  /** Variables that are added to Gong's own environment. */
   readonly env?: Readonly<Record<string, string>>;
   /** The fields that differ for every start after the first, such as `args` without `--init`. */
   readonly restart?: Partial<Omit<LaunchDefinition, 'restart'>>;
@@ -817,6 +873,7 @@ export interface ContainerDefinition {
   readonly command?: PerNode<readonly string[]>;
   /** Replaces `command` for every start after the first. */
   readonly restartCommand?: PerNode<readonly string[]>;
+  /** Variables that are added to those of the image. */
   readonly env?: PerNode<Readonly<Record<string, string>>>;
   /** The mount point of the node's data volume. Default `/data`. */
   readonly dataDir?: string;
@@ -844,6 +901,7 @@ export interface ClientDefinition {
    *   the client and records `info`
    */
   invoke(invocation: Invocation, deadlineNs: number): Promise<Answer>;
+  /** Releases the connection when Gong no longer needs the client. */
   close?(): void | Promise<void>;
 }
 

@@ -2,6 +2,7 @@ import { UserError } from './user-error.ts';
 
 /** A kind of node, in a store that has several: Sentinel beside Redis, PD beside TiKV. */
 export interface NodeRole {
+  /** The name by which a shape selects the role, as in `kill:role=pd`. */
   readonly name: string;
   /** The number of nodes with this role. Exactly one role omits it and gets all remaining nodes. */
   readonly nodes?: number;

@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { expect, test } from 'vitest';
+import { DEFINITION_MEMBER_NAMES } from '../../targets/file/definition.ts';
 import { ROOT } from '../acceptance/gong.ts';
 import { loadCommandParsers } from '../acceptance/surface.ts';
 import { readSources } from '../syntax.ts';
@@ -10,6 +11,7 @@ import { describeErrors, formatErrorsPage } from './errors.ts';
 import { listDocumentedFields } from './fields.ts';
 import { formatRaftTablesPage } from './raft-tables.ts';
 import { formatTablesPage } from './tables.ts';
+import { formatTargetFilePage } from './target-file.ts';
 
 const sources = readSources('{ts,mjs}');
 const errors = describeErrors(sources, ERROR_TEXTS);
@@ -42,6 +44,17 @@ test('the tables of the Raft store are current (vitest -u writes them)', async (
   await expect(formatRaftTablesPage()).toMatchFileSnapshot(locatePage('raft-tables'));
 });
 
+test('the reference of target files is current (vitest -u writes it)', async () => {
+  await expect(formatTargetFilePage()).toMatchFileSnapshot(locatePage('target-file'));
+});
+
+test('the reference of target files has every member that Gong accepts, and cites no internal type', () => {
+  const page = formatTargetFilePage();
+  const members = page.slice(0, page.indexOf('## ConnectOptions')).match(/(?<=^- `)\w+/gm);
+  expect(new Set(members)).toEqual(new Set(DEFINITION_MEMBER_NAMES));
+  expect(page).not.toMatch(/`(?:Target|Workload)[.`]/);
+});
+
 test('environment.ts describes exactly the environment variables of the product', () => {
   const used = sources.flatMap(({ text, isProduct }) => (isProduct ? findVariableNames(text) : []));
   const described = ENVIRONMENT_VARIABLES.flatMap(({ names, isIndirect }) =>
@@ -64,7 +77,20 @@ test.each([
 test('a field is described by its TSDoc, and a field without one is an error', () => {
   const code =
     'interface A {\n/**\n * One\n * two.\n */\nreadonly a: 1;\n}\ninterface B {\n/** One. */\na: 1;\nb?: 2;\n}';
-  expect(listDocumentedFields(code, 'A')).toEqual([{ name: 'a', about: 'One two.' }]);
+  expect(listDocumentedFields(code, 'A')).toEqual([
+    { name: 'a', signature: 'a: 1', about: 'One two.' },
+  ]);
   expect(() => listDocumentedFields(code, 'B')).toThrow('B.b needs a TSDoc comment');
   expect(() => listDocumentedFields(code, 'C')).toThrow('no interface C');
+});
+
+test('the fields of a type include inherited ones, and those of each part of a union', () => {
+  const code = `
+    function f(x: { other: 1 }) {}
+    interface A { /** A. */ a: { nested: 1 } }
+    export interface B extends A { /** B. */ b?(): void }
+    export type C = ({ /** C. */ c: 1 } | { /** D. */ d: 2 }) & { /** E. */ e?: 3 | undefined };`;
+  const list = (type: string) => listDocumentedFields(code, type).map((one) => one.signature);
+  expect(list('B')).toEqual(['b?(): void', 'a: { nested: 1 }']);
+  expect(list('C')).toEqual(['c: 1', 'd: 2', 'e?: 3']);
 });

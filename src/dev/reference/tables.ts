@@ -196,6 +196,6 @@ function formatFields(file: string, type: string, title: string): string {
   const fields = listDocumentedFields(readFileSync(path.join(ROOT, file), 'utf8'), type);
   return formatMarkdownTable([
     [title, 'Meaning'],
-    ...fields.map(({ name, about }) => [code(name), about]),
+    ...fields.map(({ name, about }) => [code(name), about.replaceAll('\n', ' ')]),
   ]);
 }

@@ -25,7 +25,9 @@ export function listManualPages(root: string = REPO_ROOT): readonly string[] {
 }
 
 const GENERATED_PAGES = new Set(
-  ['commands', 'errors', 'raft-tables', 'tables'].map((name) => `docs/reference/${name}.md`),
+  ['commands', 'errors', 'raft-tables', 'tables', 'target-file'].map(
+    (name) => `docs/reference/${name}.md`,
+  ),
 );
 
 /** Lists the pages of the manual, except those that `src/dev/reference` generates. */

@@ -13,7 +13,7 @@ export function describeUnappliedSettings(
   if (option === undefined) return [];
   const effect =
     clientSettings === undefined
-      ? 'it has no effect unless the clients apply it (see clientSettings in docs/guides/own-store.md)'
+      ? 'it has no effect unless the clients apply it (see clientSettings in docs/reference/target-file.md)'
       : 'runs that differ only in this setting test the same configuration';
   return names
     .filter((name) => clientSettings?.includes(name) !== true)

@@ -13,7 +13,7 @@ import type { UserError } from '../../lib/user-error.ts';
 import { isRecord } from '../responses.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 
-const SEE_DOCS_HINT = 'see docs/guides/own-store.md';
+const SEE_DOCS_HINT = 'see docs/reference/target-file.md';
 
 export function invalidPropertyError(file: string, member: string, why: string): UserError {
   const hint = /^uses\b/.test(member) ? 'see docs/guides/services.md' : SEE_DOCS_HINT;
@@ -119,6 +119,8 @@ const DEFINITION_PROPERTIES: readonly (readonly [
   ['admin', 'object of functions', true],
 ];
 
+export const DEFINITION_MEMBER_NAMES: string[] = DEFINITION_PROPERTIES.map(([member]) => member);
+
 /** The members of `container`, all of which are optional. */
 const CONTAINER_PROPERTIES: Record<
   keyof ContainerDefinition,
@@ -179,8 +181,7 @@ export function validateTargetDefinition(
       'damage',
       "is not supported; name the files, as in dataFiles: ['wal/*']",
     );
-  const known = DEFINITION_PROPERTIES.map(([member]): string => member);
-  if (isPlainObject) rejectUnknownProperty(file, '', exported, known);
+  if (isPlainObject) rejectUnknownProperty(file, '', exported, DEFINITION_MEMBER_NAMES);
   const definition = exported as TargetDefinition;
   rejectUnknownProperty(file, 'admin.', definition.admin ?? {}, ADMIN_METHOD_NAMES);
   if (definition.roles !== undefined) validateRoles(file, definition.roles);

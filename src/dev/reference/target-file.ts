@@ -1,0 +1,87 @@
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { ROOT } from '../acceptance/gong.ts';
+import { type DocumentedField, listDocumentedFields } from './fields.ts';
+
+const INTRODUCTION = `# Target files
+
+This page is generated from the source. It lists the members of a target file, and the types of their arguments and
+results. [Testing your own store](../guides/own-store.md) has a complete example.
+
+A member with \`?\` is optional. A name with \`Ns\` holds nanoseconds, and a \`NodeId\` is a name such as \`n1\`.`;
+
+/** The types in the order of the page. The default file is `src/contracts/target.ts`. */
+const SECTIONS: readonly (readonly [type: string, introduction: string, file?: string])[] = [
+  ['TargetDefinition', 'A target file exports this object as `target`, or as its default export.'],
+  [
+    'DriverTargetDefinition',
+    "A target file with a [driver](../guides/drivers.md) has `client` in place of `connect`. Its other members are optional, and default to the driver's handshake.",
+  ],
+  [
+    'ConnectOptionsWithSettings',
+    '`connect` receives these options. `gong/target` exports the type as `ConnectOptions`.',
+  ],
+  [
+    'ClientDefinition',
+    '`connect` returns a client, which must follow the [rules for clients](../guides/own-store.md#rules-for-clients).',
+  ],
+  ['NodeStatus', '`probe` returns this status for a node that is serving.'],
+  ['PromiseContext', '`promises` receives this description of the run.'],
+  ['ConsistencyPromise', '`promises` returns one of the two values of `consistency`.'],
+  [
+    'Weakness',
+    'Each entry of `weaknesses` is a [documented weakness](violations.md).',
+    'src/contracts/anomaly.ts',
+  ],
+  ['ClockOffsetPromise', '`clockOffset` limits the [clock faults](clock-faults.md#declarations).'],
+  [
+    'LeasePromise',
+    '`leases` configures the check of [lease timing](clock-faults.md#lease-timing).',
+  ],
+  [
+    'LaunchRequest',
+    '`launch` and the functions of `container` receive this description of one node. A `StartedNode` also has its client `url`.',
+  ],
+  [
+    'LaunchDefinition',
+    "`launch` returns this command. A relative path is resolved against the node's working directory, and then against the directory of the target file.",
+  ],
+  [
+    'ContainerDefinition',
+    '`container` needs either `image` or `dockerfile`. A `PerNode` is a value, or a function that returns the value for a `LaunchRequest`.',
+  ],
+  ['NodeRole', 'Each entry of `roles` describes one kind of node.', 'src/lib/roles.ts'],
+  [
+    'ServerDefinition',
+    'Each entry of `uses` describes a server of your [service](../guides/services.md).',
+    'src/contracts/servers.ts',
+  ],
+  [
+    'ServerAddress',
+    '`launch` receives the address of each server in `uses`.',
+    'src/contracts/servers.ts',
+  ],
+  [
+    'HuntSettings',
+    "A [hunt](../guides/hunt.md) applies `huntSettings`. They must not weaken the store's guarantee.",
+  ],
+  ['SnapshotTraits', '`snapshots` has these members.'],
+  [
+    'TargetAdmin',
+    "`admin` has these functions. An `AdminOutcome` is `{ type: 'done' }`, `{ type: 'refused', error }` or `{ type: 'unknown', error }`. A `MembershipConfig` has the list `voters`, and optionally `learners` and `outgoing`, the old voters during a change.",
+  ],
+];
+
+/** Formats the reference page of target files from the comments of their types. */
+export function formatTargetFilePage(): string {
+  const blocks = SECTIONS.flatMap(([type, introduction, file = 'src/contracts/target.ts']) => {
+    const fields = listDocumentedFields(readFileSync(path.join(ROOT, file), 'utf8'), type);
+    return [`## ${type}`, introduction, fields.map(formatField).join('\n')];
+  });
+  return `${[INTRODUCTION, ...blocks].join('\n\n')}\n`;
+}
+
+function formatField({ signature, about }: DocumentedField): string {
+  const text = about.replaceAll(/^@param (\w+) -/gm, '- Parameter `$1`:').replaceAll('\n', '\n  ');
+  return `- \`${signature}\`\\\n  ${text}`;
+}
