@@ -38,7 +38,12 @@ export interface InvariantContext {
   readonly final: UserValue;
 }
 
-/** A failed assertion, or the result false, is a violation. */
+/**
+ * A failed assertion of `node:assert`, `console.assert` or a test runner is a violation, and so is the
+ * result false, also within a list. Any other exception, or a result such as a number, is a mistake
+ * in the file (exit code 64). A proven violation takes precedence over the mistake. If that violation
+ * is excused, the run exits with 2, because this invariant remains undecided.
+ */
 export type Invariant = (context: InvariantContext) => unknown;
 
 /** The export `workload` of a file such as `--workload ./seats.ts`. It needs a model or invariants. */

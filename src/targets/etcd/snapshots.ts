@@ -7,7 +7,7 @@ export const ETCD_SNAPSHOTS: SnapshotTraits = {
   retainedWrites: 5_100,
 };
 
-/** See `ConfigurableSnapshots`. */
+/** Keeps so few entries that the short faults of a hunt cause snapshot transfers. */
 export function shortenLog(release: string): Readonly<Record<string, string>> {
   if (isOlder(release, '3.5.14')) return {};
   const prefix = isOlder(release, '3.6') ? 'experimental-' : '';
