@@ -25,7 +25,7 @@ function saveFile(content: object): string {
 test('a duration applies to every link, including those of spares', async () => {
   const config = await configure({ rtt: '40ms', spares: '1' });
   expect(config.roundTrips?.links.map((one) => one.roundTripNs)).toEqual(Array(12).fill(40e6));
-  expect(describePlan(config, true)).toContain('rtt       40 ms between all nodes');
+  expect(describePlan(config, { dryRun: true })).toContain('rtt       40 ms between all nodes');
 });
 
 test('nodes take the regions in turn unless the file places them', async () => {
