@@ -90,7 +90,7 @@ function createLoginFunction(connect: typeof createConnection): LoginFunction {
         const [result] = await connection.query<RowDataPacket[][] | ResultSetHeader>(sql, values);
         if (!Array.isArray(result))
           return { value: undefined, rows: [], matched: result.affectedRows };
-        const [row] = result;
+        const row: readonly unknown[] | undefined = result[0];
         return { value: row === undefined ? undefined : String(row[0]), rows: result, matched: 0 };
       },
       logOut: () => void connection.end().catch(() => {}),

@@ -73,7 +73,7 @@ function inlineParameters(sql: string, parameters: readonly string[] = []): stri
   let next = 0;
   return sql.replaceAll('?', () => {
     const text = parameters[next++] ?? '';
-    // The search is several times faster than a replacement that finds nothing, which matters in a batch.
+    // A batch has thousands of parameters, and a replacement is costly even if it finds nothing.
     const isPlain = !text.includes("'") && !text.includes('\\');
     return `E'${isPlain ? text : text.replaceAll(/['\\]/g, '$&$&')}'`;
   });

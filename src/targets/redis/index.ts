@@ -50,7 +50,7 @@ export function makeRedisTarget(
     asServer: { formatUrl: (address) => `redis://${address}` },
     readModes: ['any', 'primary'],
     functions: SUPPORTED_FUNCTIONS,
-    // One MSET of this size blocks a server for less than a millisecond.
+    // An MSET blocks the other clients of the server, so it must stay short.
     batchLoading: { keysMax: 500 },
     hasLeader: hasFailover,
     reportsLaggingTerm: true,
