@@ -8,6 +8,7 @@ import { nemeses } from '../../../nemesis/index.ts';
 import { namedWorkloads as workloads } from '../../../workloads/index.ts';
 import { type Shell, SHELLS } from './shells.ts';
 import { listCompletions } from './values.ts';
+import { TARGETS } from '../../targets/index.ts';
 
 const ENTRY_POINT = path.join(import.meta.dirname, '../gong.mjs');
 
@@ -100,7 +101,7 @@ test.skipIf(!hasShell('fish')).each([
 
 test.skipIf(!hasShell('zsh')).each([
   ['run --workload', [...workloads.keys()]],
-  ['run --target', ['raft', 'etcd', 'consul', 'redis', 'files']],
+  ['run --target', [...TARGETS.keys(), 'files']],
   ['image build --from', ['official', 'packages']],
   ['report', ['directories']],
 ])('the zsh script lists the valid values after "%s"', (line, words) => {

@@ -157,7 +157,15 @@ async function loadAndMeasure(
     },
   };
   if (config.measuresLag || hasLaggingReplicas(run)) {
-    const probe = { run, store, clock, file: paths.visibilityHistory, signal };
+    // A shard must keep its schedule.
+    const probe = {
+      awaitsReplicas: startAtMs === undefined,
+      run,
+      store,
+      clock,
+      file: paths.visibilityHistory,
+      signal,
+    };
     const findVisibility = await probeVisibilityDuring(probe, () => measureMatrix(matrix));
     for (const [i, { fromNs, toNs }] of intervals.entries())
       figures[i] = {

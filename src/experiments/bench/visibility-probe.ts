@@ -41,6 +41,8 @@ export interface VisibilityProbeOptions {
   readonly clock: Clock;
   /** The path of the probe's history. */
   readonly file: string;
+  /** Whether `measure` starts only when the replicas have applied the load phase, or after 30 s. */
+  readonly awaitsReplicas: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -77,6 +79,7 @@ export async function probeVisibilityDuring(
   const lag = new LagTracker(visibility);
   const sink = new LineWriter(file, run.linesWaitMs);
   const ended = new AbortController();
+  const [backlogged, replayed] = [new Set(nodes), new AbortController()];
   const readsNs: number[] = [];
   let catchUp: CatchUpRecord;
   try {
@@ -85,15 +88,24 @@ export async function probeVisibilityDuring(
       sink,
       onFinished: (one) => {
         lag.record(one, false);
-        if (one.invocation.f === 'read' && one.completion.type === 'ok')
-          readsNs.push(one.invokedNs);
+        if (one.invocation.f !== 'read' || one.completion.type !== 'ok') return;
+        readsNs.push(one.invokedNs);
+        // The writes of the probe follow those of the load phase.
+        if (one.completion.value !== null) backlogged.delete(one.node);
+        if (backlogged.size === 0) replayed.abort();
       },
     });
     const ports = createPorts(options, recorder);
     const polling = pollNodes(options, { ports, primary, nodes, end: ended.signal });
     // Neither task may outlive an error of the other.
     const [measured, polled] = await Promise.allSettled([
-      measure().finally(() => ended.abort()),
+      clock
+        .sleep(
+          options.awaitsReplicas ? CATCH_UP_WAIT_NS : 0,
+          AbortSignal.any([signal, replayed.signal]),
+        )
+        .then(measure)
+        .finally(() => ended.abort()),
       polling,
     ]);
     if (measured.status === 'rejected') throw measured.reason;

@@ -119,7 +119,8 @@ export class OperationStream {
   /** Writes each key once, so that every read finds a value. */
   *initialWrites(): Generator<Invocation, void> {
     const { keys } = this.data;
-    for (let i = 0; i < (this.#hasRecords() ? keys : 0); i++) {
+    const records = this.#hasRecords() ? keys : 0;
+    for (let i = 0; i < records; i++) {
       const key = this.keyName(i);
       yield { f: 'write', key, value: this.values.nextValue(key) };
     }
