@@ -70,6 +70,19 @@ export function findKneeMeasurement(
   );
 }
 
+/** Whether the connections, and not the store, may have ended a search (Little's law). */
+export function isLimitedByConnections(
+  figures: readonly LoadMeasurement[],
+  knee: ThroughputKnee,
+): boolean {
+  // The shortest latency of the search contains no time in a queue.
+  const latenciesNs = figures
+    .filter(({ operation, succeeded }) => operation === knee.operation && succeeded > 0)
+    .map(({ latency }) => latency.meanNs);
+  const busy = ((knee.keptPerSecond ?? 0) * Math.min(...latenciesNs)) / 1e9;
+  return busy >= 0.8 * knee.connections;
+}
+
 /** An estimate over repetitions. The bounds are its 95 % confidence interval; null below three. */
 export interface Estimate {
   readonly value: number;

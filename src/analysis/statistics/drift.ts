@@ -28,8 +28,10 @@ export function findDrift({
       return median(block.flatMap((step) => (step.succeeded > 0 ? step.p50Ns : []))) ?? NaN;
     });
   const [first, last] = [measureBlocks(0), measureBlocks(steps.length - BLOCKS_PER_THIRD * size)];
+  // A slow store has equal counts in single steps. In longer blocks, a tie means no change.
+  const tie = size === 1 ? 0 : 1;
   const isSeparated =
-    Math.min(...last) > Math.max(...first) || Math.max(...last) < Math.min(...first);
+    Math.min(...last) >= Math.max(...first) + tie || Math.max(...last) <= Math.min(...first) - tie;
   const ratio = (median(last) ?? 0) / Math.max(1, median(first) ?? 0);
   return isSeparated && Math.max(ratio, 1 / ratio) >= DRIFT_FACTORS_MIN[of]
     ? { of, ratio }

@@ -49,6 +49,8 @@ export interface LoadMeasurement extends OperationCounts {
   readonly functions?: Readonly<Record<string, OperationCounts & { readonly histogram: string }>>;
   /** In an open loop: the part of the latency that the load generator's timers have added. */
   readonly startDelay?: LatencySummary;
+  /** The share of the reads that found no value, which a read mode with stale reads allows. */
+  readonly emptyReadShare?: number;
   /** `failed + unanswered`. */
   readonly errors: number;
   /** `errors / started`, from 0 to 1. */

@@ -60,3 +60,14 @@ test('the bench-load-phase gate fails if many keys were never written', () => {
   expect(check(300, 0.05)?.gate).toBe('bench-load-phase');
   expect(check(300, 1)).toBeUndefined();
 });
+
+test('a function of a mix that never succeeds fails the benchmark, however rare it is', () => {
+  const plain = makeMeasurement();
+  const figures = [
+    { ...plain, functions: { scan: { ...plain, started: 12, succeeded: 0, failed: 12 } } },
+  ];
+  const check = (maxErrorRate: number) =>
+    checkErrorRate({ figures, knees: [] }, { maxErrorRate, isKneeSearch: false });
+  expect(check(0.05)?.sentence).toContain('scan');
+  expect(check(1)).toBeUndefined();
+});

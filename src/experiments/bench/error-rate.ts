@@ -2,6 +2,7 @@ import {
   describeMeasurement,
   type LoadMeasurement,
   hasTooManyErrors,
+  splitByFunction,
 } from '../../analysis/statistics/load-measurement.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 import { describeCounts, errorRateOf } from '../../analysis/statistics/operation-counts.ts';
@@ -42,9 +43,13 @@ export function checkErrorRate(
         knee.repetition === repetition &&
         knee.keptPerSecond === null,
     );
-  const invalid = figures.filter(
-    (one) => hasTooManyErrors(one, maxErrorRate) && (!isKneeSearch || hasNoKnee(one)),
-  );
+  const invalid = figures
+    .filter((one) => !isKneeSearch || hasNoKnee(one))
+    .flatMap(
+      (one) =>
+        [one, ...listFailingFunctions(one)].find((part) => hasTooManyErrors(part, maxErrorRate)) ??
+        [],
+    );
   const [worst] = invalid.toSorted((a, b) => b.errorRate - a.errorRate);
   if (worst === undefined) return undefined;
   const stall =
@@ -57,8 +62,19 @@ export function checkErrorRate(
       `${invalid.length} of ${figures.length} measurements exceeded --max-error-rate ${formatPercent(maxErrorRate)}. ` +
       `${describeMeasurement(worst)}: ${describeCounts(worst)}${stall}. ` +
       'Throughput and latency cover only the successful operations. ' +
-      'Fix the errors, lower the load, or raise --max-error-rate',
+      'Fix the errors, lower the load or its --isolation, or raise --max-error-rate',
   };
+}
+
+/** A function of a mix that has failed this often, and has never succeeded, does not work. */
+const FUNCTION_ERRORS_MIN = 10;
+
+/** The errors of a rare function would vanish in the error rate of its mix. */
+function listFailingFunctions(one: LoadMeasurement): readonly LoadMeasurement[] {
+  if (one.operation === 'workload') return [];
+  return splitByFunction(one).filter(
+    ({ succeeded, errors }) => succeeded === 0 && errors >= FUNCTION_ERRORS_MIN,
+  );
 }
 
 /** A load phase may lose this share of its keys, even if the measurements may have no errors. */

@@ -37,6 +37,7 @@ import type { QuotaGuard } from '../run/quota-guard.ts';
 import { formatProgressLine } from './text.ts';
 import { hasLaggingReplicas, probeVisibilityDuring } from './visibility-probe.ts';
 import { findValueBytesMax } from './load/values.ts';
+import { runSpotChecks } from './load/spot-checks.ts';
 
 /** The time to open connections and fill buffers before each measurement. */
 export const MEASUREMENT_LEAD_IN_MS = 300;
@@ -138,11 +139,13 @@ async function loadAndMeasure(
   if (warmUpMs > 0) log('warming up\n');
   const interval = { fromNs: 0, toNs: 0 };
   const intervals: (typeof interval)[] = [];
+  let insertedKeys: readonly string[] = [];
   const matrix: MatrixOptions = {
     ...config,
     ...prepared,
     pool,
     onWrongReads: (found) => (measured.wrongReads = sumWrongReads([measured.wrongReads, found])),
+    onInserted: (keys) => (insertedKeys = keys),
     onFullStore: (sign) => guard?.stop(sign),
     schedule:
       startAtMs === undefined ? undefined : new LoadSchedule(startAtMs, staggerMsOf(config)),
@@ -174,9 +177,11 @@ async function loadAndMeasure(
       };
   } else await measureMatrix(matrix);
   if (!signal.aborted) {
-    const { wrongReads, error } = await readBackKeys(prepared, run, unwrittenKeys);
+    const { wrongReads, error } = await readBackKeys(prepared, run, unwrittenKeys, insertedKeys);
     measured.wrongReads = sumWrongReads([measured.wrongReads, wrongReads]);
     measured.readBackError = error;
+    if (error === undefined && unwrittenKeys.length === 0)
+      measured.wrongReads ??= await runSpotChecks(prepared, run);
   }
   const missingNs = CANARY_FULL_RATE_NS_MIN - operations.length * warmUpMs * MILLISECOND;
   await clock.sleep(Math.max(0, missingNs, beganNs + CANARY_DURATION_NS_MIN - clock.now()), signal);

@@ -17,6 +17,7 @@ import {
 } from '../../analysis/statistics/load-measurement.ts';
 import {
   findKneeMeasurement,
+  isLimitedByConnections,
   type MeasurementSummary,
   summarizeMeasurements,
 } from '../../analysis/statistics/bench-summary.ts';
@@ -39,6 +40,8 @@ import { describeRoundTrips } from '../run/round-trips.ts';
 
 /** Above this CPU use by other programs, the results get a warning. */
 const BACKGROUND_LOAD_WARNING_CORES = 0.35;
+export const BUSY_CONNECTIONS_WARNING =
+  'all connections were busy, so the store may sustain more; raise --connections';
 const LATENCY_COLUMNS = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
 
 export function describeBenchPlan(config: BenchConfig, isDryRun = false): string {
@@ -263,13 +266,17 @@ function describeKnee(knee: ThroughputKnee, figures: readonly LoadMeasurement[])
     backlog: `is not reached (${formatInteger(broken.perSecond)}/s completed)`,
   };
   const why = brokenBy.map((reason) => reasons[reason]).join(' and ') || 'is too high';
-  return `${subject} ${kept}; ${brokenPerSecond}/s ${why}`;
+  const hint = isLimitedByConnections(figures, knee) ? `; ${BUSY_CONNECTIONS_WARNING}` : '';
+  return `${subject} ${kept}; ${brokenPerSecond}/s ${why}${hint}`;
 }
 
 function describeCaveats(figures: readonly LoadMeasurement[]): readonly Note[] {
   const errors = figures.reduce((sum, one) => sum + one.errors, 0);
   const othersCores = Math.max(0, ...figures.map((one) => one.othersCores ?? 0));
+  const empty = Math.max(0, ...figures.map((one) => one.emptyReadShare ?? 0));
   return [
+    empty > 0 &&
+      `up to ${formatPercent(empty)} of the reads found no value: the store lags, evicts keys or loses them`,
     errors > 0 && `${errors} operations failed or timed out and are excluded from the percentiles`,
     figures.some(({ leaderChanged }) => leaderChanged) &&
       'the leader changed during a measurement, so the store was briefly unavailable',

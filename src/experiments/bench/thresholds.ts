@@ -68,8 +68,8 @@ export function parseBenchThresholds(
     if (isBenchMetric(parsed.threshold.metric)) return parsed.threshold;
     throw usageError({
       code: 'GONG-E318',
-      what: `--threshold '${text}' cannot be used with gong bench`,
-      why: 'a benchmark has no faults or phases, and does not measure outages or staleness',
+      what: `--threshold '${text}' cannot be used with the load of gong bench`,
+      why: 'a benchmark has no faults or phases, and no limits on outages or staleness; gong stale has the latter',
       fix: "for example --threshold 'p99(read) < 20ms', 'rate(write) > 1000/s' or 'errors < 0.1%'",
     });
   });

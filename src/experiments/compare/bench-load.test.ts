@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 import { splitArgs } from '../../lib/text.ts';
-import { describeDecision, listDetailLines } from './result.ts';
+import { describeDecision, describeVerdict, listDetailLines } from './result.ts';
 import { sampleComparison } from './testing/sample-comparison.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -68,4 +68,19 @@ test('a warning needs a drift in most runs of a variant', () => {
   expect(listDetailLines(result).filter((line) => line.includes('drift'))).toEqual([
     expect.stringMatching(/3 of 4 runs of new.*fell by 30 %/),
   ]);
+});
+
+test('a variant whose reads find no value does not win, and excused losses are a price', () => {
+  const compare = (change: object) =>
+    sampleComparison({
+      times: 0.5,
+      pairs: 9,
+      change: ({ variant }) => (variant === 1 ? change : {}),
+    });
+  expect(describeVerdict(compare({ emptyReadShare: 0.75 }))).toContain(
+    'disqualified: 75 % of its reads found no value',
+  );
+  expect(
+    describeDecision(compare({ excused: [{ kind: 'lost-write', count: 1 }] })).join(),
+  ).toContain('Price: excused anomalies (lost-write)');
 });

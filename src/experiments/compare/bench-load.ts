@@ -12,6 +12,7 @@ import {
 import { type BenchConfig, type BenchFlags, readBenchConfig } from '../bench/config.ts';
 import { LOAD_FLAG_NAMES, type LoadFlags } from '../bench/load-flags.ts';
 import { readYcsbProperties } from '../run/ycsb-properties.ts';
+import { recordFootprint } from '../run/footprint.ts';
 
 export interface BenchTemplate {
   readonly flags: BenchFlags;
@@ -63,6 +64,30 @@ export async function createBenchTemplate(
     what: `a comparison takes one value of --${list}, not ${load[list]}`,
     why: 'one mix and one number of connections decide a comparison',
     fix: 'for example --operations read:80+update:20 --connections 32; repeat the command for another load',
+  });
+}
+
+/** Every run has its own keys, so the data sets in a running cluster would add up. */
+export function listBenchWarnings({ config }: BenchTemplate): readonly string[] {
+  const footprint = recordFootprint(config.run, false);
+  if (footprint?.stays !== true || config.workloadFile !== undefined) return config.warnings;
+  const fate = footprint.isRemovable
+    ? 'Gong removes those of a run that passed before the next one, which causes work in the store'
+    : 'Gong cannot remove them, so the data set grows with each run';
+  return [...config.warnings, `each run writes ${config.data.keys} new keys; ${fate}`];
+}
+
+/** @throws UserError (`usage`, GONG-E984) */
+export function refuseLoadInVariant(words: readonly string[]): void {
+  const flag = LOAD_FLAG_NAMES.map((name) => flagOfOption(name)).find((one) =>
+    words.some((word) => word.split('=')[0] === one),
+  );
+  if (flag === undefined) return;
+  throw usageError({
+    code: 'GONG-E984',
+    what: `a variant cannot have its own ${flag}`,
+    why: 'all variants get the same load',
+    fix: `pass ${flag} outside the variants`,
   });
 }
 

@@ -36,9 +36,12 @@ export interface MeasuredRun {
   /** Present for a simultaneous run: whether its throughput had settled when the warm-up ended. */
   readonly hasSettled?: boolean;
   readonly setup?: RunLoad | undefined;
-  /** Only a run with the load of a benchmark has these two fields. */
+  /** Only a run with the load of a benchmark has these three fields. */
+  readonly emptyReadShare?: number | undefined;
   readonly drift?: Drift | undefined;
-  readonly limit?: ThroughputLimit;
+  readonly limit?: ThroughputLimit | 'connections';
+  /** Present if the time without a leader is only a lower bound. */
+  readonly hasUnfinishedFailover?: true;
 }
 
 /** The conditions of a run, as text for the reports. */

@@ -1,6 +1,6 @@
 import { upperConfidenceBound } from '../../analysis/statistics/proportion.ts';
 import { type MeasuredRun, runsOfVariant } from './comparison-report.ts';
-import { plural } from '../../lib/text.ts';
+import { formatPercent, plural } from '../../lib/text.ts';
 import { sumOperations, failsMoreOften, formatErrorRate } from './error-rate.ts';
 
 const DISQUALIFYING_REASON_BY_EXIT: ReadonlyMap<number, string> = new Map([
@@ -55,9 +55,19 @@ export function findDisqualifyingReason(
     return 'a run violated the consistency guarantee of the store';
   const rival = rivals.find((others) => failsMoreOften(runs, others));
   if (rival !== undefined) return `its operations ${describeHigherErrorRate(runs, rival)}`;
+  const empty = meanEmptyReadShare(runs);
+  if (rivals.some((others) => empty > meanEmptyReadShare(others) + EMPTY_READ_EXCESS_MAX))
+    return `${formatPercent(empty)} of its reads found no value`;
   return [...DISQUALIFYING_REASON_BY_EXIT].find(([code]) =>
     runs.some(({ exit }) => exit === code),
   )?.[1];
+}
+
+/** A variant that evicts or loses its data does less work, even if its promise allows that. */
+const EMPTY_READ_EXCESS_MAX = 0.02;
+
+export function meanEmptyReadShare(runs: readonly MeasuredRun[]): number {
+  return runs.reduce((sum, run) => sum + (run.emptyReadShare ?? 0), 0) / runs.length;
 }
 
 /** Returns `fail more often (60.2 % against 0 %)`. */

@@ -1,4 +1,5 @@
 import { type Change, describeChange } from './answer.ts';
+import type { MeasuredRun } from './comparison-report.ts';
 
 /** A smaller worsening is named as a price only if it is significant. */
 const SUSPECTED_PRICE_MIN = 0.1;
@@ -8,7 +9,11 @@ const SUSPECTED_PRICE_MIN = 0.1;
  *
  * @param changes - those of the best variant against its rival; the first one decides
  */
-export function describeGainAndPrice(rival: string, [gain, ...others]: readonly Change[]): string {
+export function describeGainAndPrice(
+  rival: string,
+  [gain, ...others]: readonly Change[],
+  [ownRuns, rivalRuns]: readonly (readonly MeasuredRun[])[],
+): string {
   if (gain === undefined) return '';
   const prices = others.flatMap((one) => {
     const {
@@ -17,15 +22,22 @@ export function describeGainAndPrice(rival: string, [gain, ...others]: readonly 
       isLowerBetter,
       estimates: [base, other],
     } = one;
+    if (typeof base !== 'number' || typeof other !== 'number') return [];
     const sign = isLowerBetter ? 1 : -1;
     const isSignificant = sign * (((isLowerBetter ? low : high) ?? 1) - 1) > 0;
-    const isSuspected = sign * ((other ?? 0) / (base ?? 0) - 1) > SUSPECTED_PRICE_MIN;
-    if (sign * ((other ?? 0) - (base ?? 0)) <= 0 || !(isSignificant || isSuspected)) return [];
+    const isSuspected = sign * (other / base - 1) > SUSPECTED_PRICE_MIN;
+    if (sign * (other - base) <= 0 || !(isSignificant || isSuspected)) return [];
     if (isSignificant) return `${one.title} ${describeChange(one)}`;
     return `${one.title} ${describeChange({ ...one, low: null }, '')} (not significant)`;
   });
+  const anomalies = listExcusedKinds(ownRuns).difference(listExcusedKinds(rivalRuns));
+  if (anomalies.size > 0) prices.unshift(`excused anomalies (${[...anomalies].join(', ')})`);
   const price = prices.join(', ') || 'none found in the other metrics';
   return `${gain.title} ${describeChange(gain)} than with ${rival}. Price: ${price}.`;
+}
+
+function listExcusedKinds(runs: readonly MeasuredRun[] = []): ReadonlySet<string> {
+  return new Set(runs.flatMap(({ excused = [] }) => excused.map(({ kind }) => kind)));
 }
 
 /** Exchanges the two variants. */

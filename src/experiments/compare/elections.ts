@@ -54,10 +54,15 @@ function meanLeaderlessNs(faults: readonly FaultRecord[]): number | null {
   const times = faults.flatMap((fault) => {
     if (fault.outcome !== 'injected' || fault.leader === null) return [];
     if (fault.election !== null) return [fault.election.atNs - fault.startedNs];
-    // A leader survives a fault such as a slow link. `required` cannot tell, because it omits the
-    // election of a fault that has fixed times.
-    const needsElection = lookUpShape(fault)?.evidence.some(({ isElection }) => isElection);
-    return needsElection === true ? [fault.healedNs - fault.startedNs] : [];
+    return isUnfinishedFailover(fault) ? [fault.healedNs - fault.startedNs] : [];
   });
   return times.length === 0 ? null : times.reduce((sum, one) => sum + one, 0) / times.length;
+}
+
+export function isUnfinishedFailover(fault: FaultRecord): boolean {
+  if (fault.outcome !== 'injected' || fault.leader === null || fault.election !== null)
+    return false;
+  // A leader survives a fault such as a slow link. `required` cannot tell, because it omits the
+  // election of a fault that has fixed times.
+  return lookUpShape(fault)?.evidence.some(({ isElection }) => isElection) === true;
 }

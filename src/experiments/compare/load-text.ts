@@ -2,7 +2,7 @@
 import { median } from '../../analysis/statistics/center.ts';
 import { describeDrift } from '../../analysis/statistics/drift.ts';
 import { formatDuration, parseDuration } from '../../lib/duration.ts';
-import { plural } from '../../lib/text.ts';
+import { formatPercent, plural } from '../../lib/text.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { type DataSet, describeDataSet } from '../bench/data-set.ts';
 import {
@@ -11,6 +11,8 @@ import {
   type RunLoad,
   runsOfVariant,
 } from './comparison-report.ts';
+import { BUSY_CONNECTIONS_WARNING } from '../bench/text.ts';
+import { meanEmptyReadShare } from './correctness.ts';
 
 export type RecordedLoad = Pick<
   Manifest,
@@ -70,19 +72,19 @@ export function listLoadLines(
 export function describeSmallLoad(runs: readonly MeasuredRun[]): readonly string[] {
   if (runs.some(({ setup }) => setup?.hasDataSet === true)) return [];
   return [
-    'The runs used only a few keys, so the result covers no setting that depends on the amount of data; --keys loads a data set.',
+    'The runs used only a few keys, so the result covers no setting that depends on the amount of data; without faults, --keys loads a data set.',
   ];
 }
 
-/** A single run may drift with the machine, so a warning needs most runs of a variant. */
+/** A single run may drift with the machine, so that warning needs most runs of a variant. */
 export function listLoadWarnings(
   names: readonly string[],
   all: readonly MeasuredRun[],
 ): readonly string[] {
   return names.flatMap((name, variant) => {
     const runs = runsOfVariant(all, variant).filter(hasMetricValues);
-    const warn = ({ length }: readonly unknown[], text: string): readonly string[] =>
-      2 * length > runs.length
+    const warn = ({ length }: readonly unknown[], text: string, share = 0.5): readonly string[] =>
+      length > share * runs.length
         ? [`in ${length} of ${plural(runs.length, 'run')} of ${name}, ${text}`]
         : [];
     const drifts = Map.groupBy(
@@ -98,6 +100,21 @@ export function listLoadWarnings(
             ratio: median(alike.map(({ ratio }) => ratio)) ?? 1,
           }),
         ),
+      ),
+      ...warn(
+        runs.filter(({ limit }) => limit === 'connections'),
+        BUSY_CONNECTIONS_WARNING,
+        0,
+      ),
+      ...warn(
+        runs.filter((run) => run.emptyReadShare !== undefined),
+        `reads found no value (${formatPercent(meanEmptyReadShare(runs))} of all reads)`,
+        0,
+      ),
+      ...warn(
+        runs.filter((run) => run.hasUnfinishedFailover),
+        'a failover did not finish during its fault, so the time without a leader is only a lower bound; use longer faults',
+        0,
       ),
       ...warn(
         runs.filter(({ limit }) => limit === 'generator'),

@@ -1,4 +1,4 @@
-import { measureLeadership } from './elections.ts';
+import { isUnfinishedFailover, measureLeadership } from './elections.ts';
 import type { MeasuredRun } from './comparison-report.ts';
 import { isLagMetric, type MetricDefinition, type RunMetricInputs } from './metrics.ts';
 import { readRunRecord, type LoadedRunDirectory } from '../../report/index.ts';
@@ -16,7 +16,10 @@ import { usageError } from '../../lib/failure-message.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import { describeRunLoad } from './load-text.ts';
 import { findDrift } from '../../analysis/statistics/drift.ts';
-import { findKneeMeasurement } from '../../analysis/statistics/bench-summary.ts';
+import {
+  findKneeMeasurement,
+  isLimitedByConnections,
+} from '../../analysis/statistics/bench-summary.ts';
 import {
   findThroughputLimit,
   type LoadMeasurement,
@@ -72,9 +75,14 @@ export async function readMeasuredRun(
     operations: isComplete ? countOperations(record, figures) : null,
     program: manifest === undefined ? null : formatProgram(manifest),
     ...(statistics?.warmUp && { hasSettled: statistics.warmUp.hasSettled }),
+    ...(record.faults.some(isUnfinishedFailover) && { hasUnfinishedFailover: true }),
     setup: manifest && describeRunLoad(manifest),
     ...(figures && {
-      limit: findThroughputLimit(figures),
+      emptyReadShare: figures.emptyReadShare,
+      limit:
+        bench?.knees.some((knee) => isLimitedByConnections(bench.figures, knee)) === true
+          ? 'connections'
+          : findThroughputLimit(figures),
       drift: bench?.knees.length === 0 ? findDrift(figures) : undefined,
     }),
   };

@@ -57,7 +57,9 @@ export function renderComparisonPage(
   const isAnswer = ANSWER_EXIT_CODES.has(exit);
   return renderResultPage({
     headline: isAnswer ? headline : `Comparison: ${exitCodeName(exit)}`,
-    summary: [isAnswer ? `${names[1]} against ${names[0]}` : sentence, ...decision].join('. '),
+    summary: [isAnswer ? `${names[1]} against ${names[0]}` : sentence, decision.join(' ')]
+      .filter(Boolean)
+      .join('. '),
     tone: toneOfExit(exit),
     facts: [
       `Comparison by ${primary.title}: ${variants.map(({ name, runs }) => `${runs} × ${name}`).join(', ')}${method === undefined ? '' : `; ${method}`}`,
@@ -107,7 +109,7 @@ export function buildComparisonBlocks(
   const header = ['estimate', ...variants.map(({ name }) => name), 'difference'];
   const violations = variants.map((one) => `${one.name}: ${describeViolationCounts(one)}`);
   return {
-    decision: comparison.decision?.[0],
+    decision: comparison.decision?.join(' ') || undefined,
     outcome: outcomeBlock(comparison),
     estimates: {
       isStacked: true,

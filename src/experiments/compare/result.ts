@@ -155,12 +155,21 @@ export function describeVerdict(result: ComparisonResult): string {
 export function describeDecision(result: ComparisonResult): readonly string[] {
   const { names, runs, report } = result;
   const answer = classifyComparison(report.primary);
-  if (answer === 'no difference') return describeSmallLoad(runs);
-  if (answer === 'cannot tell' || findDisqualifiedWinner(result, report.primary)) return [];
+  const sides = [runsOfVariant(runs, 0), runsOfVariant(runs, 1)];
+  if (answer === 'no difference' || answer === 'cannot tell') {
+    const vetoes = sides.flatMap((own, i) => {
+      const why = findDisqualifyingReason(own, sides.toSpliced(i, 1));
+      return why === undefined ? [] : `${names[i]} is disqualified: ${why}.`;
+    });
+    return [...vetoes, ...(answer === 'no difference' ? describeSmallLoad(runs) : [])];
+  }
+  if (findDisqualifiedWinner(result, report.primary)) return [];
   const changes = [report.primary, ...report.others].map(toChange);
   return answer === 'better'
-    ? [`Best: ${names[1]}, with ${describeGainAndPrice(names[0], changes)}`]
-    : [`Best: ${names[0]}, with ${describeGainAndPrice(names[1], changes.map(invertChange))}`];
+    ? [`Best: ${names[1]}, with ${describeGainAndPrice(names[0], changes, sides.toReversed())}`]
+    : [
+        `Best: ${names[0]}, with ${describeGainAndPrice(names[1], changes.map(invertChange), sides)}`,
+      ];
 }
 
 /** A disqualified variant is not better in any metric, so it offers no trade-off. */

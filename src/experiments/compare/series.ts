@@ -32,12 +32,16 @@ import { addMaelstromDefaults } from '../run/implied-options.ts';
 import {
   type BenchTemplate,
   createBenchTemplate,
+  listBenchWarnings,
   loadFlagsToArgs,
   pickLoadFlags,
+  refuseLoadInVariant,
 } from './bench-load.ts';
 import type { LoadFlags } from '../bench/load-flags.ts';
 import { runComparedBench } from '../bench/bench.ts';
 import { mergeSettingWarnings } from '../run/system.ts';
+import { removeStoredKeys } from '../remove-keys/remove-keys.ts';
+import { recordFootprint } from '../run/footprint.ts';
 
 interface PlannedPairRun {
   /** 0 is the reference variant and 1 the candidate. */
@@ -76,7 +80,7 @@ export interface VariantRunOptions {
 }
 
 export function listVariantWarnings(variants: readonly VariantRunOptions[]): readonly string[] {
-  const ofLoad = variants.flatMap(({ bench }) => bench?.config.warnings ?? []);
+  const ofLoad = variants.flatMap(({ bench }) => (bench ? listBenchWarnings(bench) : []));
   return [...mergeSettingWarnings(variants), ...new Set(ofLoad)];
 }
 
@@ -100,6 +104,7 @@ export async function createRunTemplate(
   shared: readonly GivenOptions[],
   words: readonly string[] = [],
 ): Promise<VariantRunOptions> {
+  refuseLoadInVariant(words);
   const options = mergeOptions(...shared, parseRunArgs(words));
   const load = pickLoadFlags(request.flags);
   if (load !== undefined) {
@@ -154,6 +159,8 @@ export class SeriesRunner {
   readonly control: ExperimentControl;
   readonly #perform: PerformRunFunction;
   readonly #metrics: readonly MetricDefinition[];
+  /** The directories of the runs whose data sets are to be removed from a running cluster. */
+  readonly #loaded: string[] = [];
 
   constructor(
     request: SeriesCommandLine,
@@ -178,9 +185,15 @@ export class SeriesRunner {
     const measuresLag = this.#metrics.some(({ name }) => isLagMetric(name));
     const flags = { ...template.bench.flags, seed, resultsDir, measuresLag };
     const argv = [...templateToArgs(template), '--seed', seed];
-    return this.#measure(run, () =>
-      runComparedBench(flags, argv, createBenchControl(this.control, label)),
-    );
+    const control = createBenchControl(this.control, label);
+    return this.#measure(run, async () => {
+      if (this.#loaded.length > 0) await removeStoredKeys(this.#loaded.splice(0), {}, control);
+      const result = await runComparedBench(flags, argv, control);
+      const { stays, isRemovable } = recordFootprint(template.config, false) ?? {};
+      if (stays === true && isRemovable === true && result.exit === EXIT.pass)
+        this.#loaded.push(result.directory);
+      return result;
+    });
   }
 
   /** Performs two runs at once, each on a fresh cluster. Returns them in the given order. */

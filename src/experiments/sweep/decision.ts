@@ -5,6 +5,7 @@ import type { MetricDefinition } from '../compare/metrics.ts';
 import { CombinationComparer } from './differences.ts';
 import type { CombinationReport } from './sweep-report.ts';
 import type { SweepRun } from './sweep-run.ts';
+import { runsOfVariant } from '../compare/comparison-report.ts';
 
 /**
  * Returns, for each load, the best combination with its gain and its price. Both refer to the
@@ -35,7 +36,11 @@ export function describeSweepDecision(
       ...comparer.compare(indexOf(rival), indexOf(best), metric),
       ...pairEstimates(rival, best, i),
     }));
-    const gain = describeGainAndPrice(nameOf(rival), changes);
+    const gain = describeGainAndPrice(
+      nameOf(rival),
+      changes,
+      [best, rival].map((one) => runsOfVariant(runs, indexOf(one))),
+    );
     if (best.isWinner) return `Best${scope}: ${nameOf(best)}, with ${gain}`;
     const ties = alike.filter(
       (one) =>

@@ -42,10 +42,15 @@ export function formatSweepMarkdown(
   ]);
 }
 
+function listWarnings({ warnings }: SweepResult): Block {
+  return { type: 'list', items: warnings.map((text) => `Warning: ${text}.`) };
+}
+
 function listSummaryBlocks(result: SweepResult, outcome: OverallOutcome): readonly Block[] {
   const tables = [buildEstimateTable(result), ...buildDifferenceTables(result)];
   return [
     ...result.decision,
+    listWarnings(result),
     outcomeBlock(outcome),
     ...tables,
     { type: 'list', items: [...result.setup, ...describeSweepDetails(result)] },
@@ -85,7 +90,7 @@ export function renderSweepPage(sweep: FinishedSweep, directory: string): Promis
       {
         id: 'combinations',
         title: 'Combinations',
-        content: [outcomeBlock(outcome), buildEstimateTable(result)],
+        content: [outcomeBlock(outcome), listWarnings(result), buildEstimateTable(result)],
       },
       { id: 'trade-off', title: 'Trade-off', content: renderTradeOff(result) },
       { id: 'differences', title: 'Differences', content: buildDifferenceTables(result) },

@@ -52,7 +52,6 @@ export function describeSweepDetails(result: SweepResult): readonly string[] {
   const { combinations, cells, done, repeat, programs, notes = [] } = result;
   return [
     ...describeWinners(result),
-    ...result.warnings.map((text) => `Warning: ${text}.`),
     ...combinations.flatMap(({ name, disqualified }) =>
       disqualified === null ? [] : [`disqualified: ${name}, because ${disqualified}`],
     ),

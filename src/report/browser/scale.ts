@@ -32,7 +32,10 @@ function padRange(values: readonly number[], isLogarithmic: boolean): readonly [
   if (values.length === 0) return [0, 1];
   const low = values.reduce((a, b) => Math.min(a, b));
   const high = values.reduce((a, b) => Math.max(a, b));
-  const margin = 0.05 * (high - low) || (isLogarithmic ? 0.4 : 0.1 * Math.abs(high) || 1);
+  // Nearly equal values must not end up at opposite ends of the axis.
+  const isFlat = !isLogarithmic && high - low < 0.01 * Math.abs(high);
+  const margin =
+    (isFlat ? 0 : 0.05 * (high - low)) || (isLogarithmic ? 0.4 : 0.1 * Math.abs(high) || 1);
   return [low === 0 && !isLogarithmic ? 0 : low - margin, high + margin];
 }
 

@@ -87,15 +87,20 @@ function drawChart(chart: Chart, width: number, widthOf: TextMeter): SVGElement 
     y: (value) => top + fromTop(yScale.position(value)) * (bottom - top),
   };
   // Long categories leave a narrow plot, so its label may extend to the left of it.
-  const xLabel = shorten(chart.x.label, Math.floor(width / BOLD_CHARACTER_WIDTH_PX));
+  const xLabels = wrap(chart.x.label, (text) => text.length * BOLD_CHARACTER_WIDTH_PX <= width);
   const xLabelCenter = Math.min(
     (left + right) / 2,
-    width - (xLabel.length * BOLD_CHARACTER_WIDTH_PX) / 2,
+    width - (Math.max(...xLabels.map(({ length }) => length)) * BOLD_CHARACTER_WIDTH_PX) / 2,
   );
   const label = `${chart.title}: ${chart.y.label} against ${chart.x.label}`;
   return createSvgElement(
     'svg',
-    { width, height: bottom + MARGINS_PX.bottom, role: 'group', 'aria-label': label },
+    {
+      width,
+      height: bottom + MARGINS_PX.bottom + (xLabels.length - 1) * LINE_HEIGHT_PX,
+      role: 'group',
+      'aria-label': label,
+    },
     ...yScale.ticks.flatMap((tick, i) => [
       drawLine([left, frame.y(tick)], [right, frame.y(tick)], 'rule'),
       ...(yTexts[i] ?? []).map((text, line, { length }) =>
@@ -111,7 +116,9 @@ function drawChart(chart: Chart, width: number, widthOf: TextMeter): SVGElement 
       drawText([frame.x(tick), bottom + 18], 'tick x', shorten(formatAxisValue(chart.x, tick), 11)),
     ]),
     drawText([0, 13], 'axis-label y', chart.y.label),
-    drawText([xLabelCenter, bottom + 38], 'axis-label x', xLabel),
+    ...xLabels.map((text, i) =>
+      drawText([xLabelCenter, bottom + 38 + i * LINE_HEIGHT_PX], 'axis-label x', text),
+    ),
     ...(chart.guides ?? []).flatMap((guide) => drawGuide(guide, frame)),
     ...chart.series.map((series, i) => drawSeries(series, i, frame)),
   );

@@ -19,7 +19,7 @@ import {
   OperationStream,
 } from './operations.ts';
 import { guardSampler } from './quota.ts';
-import { ReadVerifier, type WrongReads } from './read-verifier.ts';
+import { type ReadCounts, ReadVerifier, type WrongReads } from './read-verifier.ts';
 import { WorkloadLoad } from './workload-load.ts';
 import { YcsbKeySpace } from './mix.ts';
 import {
@@ -57,6 +57,9 @@ export interface LoadJob {
 }
 
 export interface JobResult extends LoadResultByFunction {
+  readonly reads: ReadCounts;
+  /** A sample of the acknowledged inserts, for the check at the end. */
+  readonly insertedKeys: readonly string[];
   readonly wrongReads: WrongReads | undefined;
   /** Present if the load has ended early for this reason. */
   readonly fullStore?: FullStoreSign | undefined;
@@ -146,7 +149,13 @@ export class LoadGenerator implements LoadWorker {
           : this.#runAutocannon(job, { ...time, onMeasured }, requests),
       time.timeoutNs,
     );
-    return { ...seen, wrongReads: this.#verifier.takeWrongReads(), fullStore: this.#guard?.sign };
+    return {
+      ...seen,
+      reads: this.#verifier.takeReadCounts(),
+      insertedKeys: [...this.#ycsb.insertedKeys],
+      wrongReads: this.#verifier.takeWrongReads(),
+      fullStore: this.#guard?.sign,
+    };
   }
 
   #runAutocannon(

@@ -23,6 +23,7 @@ export interface MeasureOptions extends Pick<LoadTiming, 'leadInMs' | 'measuredM
   readonly store: BenchCluster;
   readonly pool: WorkerPool;
   readonly onWrongReads: (found: WrongReads) => void;
+  readonly onInserted: (keys: readonly string[]) => void;
   /** Must abort `signal`. */
   readonly onFullStore: (sign: FullStoreSign) => void;
   /** Whether the connections go to all nodes in turn, instead of the leader. */
@@ -78,6 +79,7 @@ export async function measureCombination(
   const { latency, seconds, completed, counts, series, byType, startDelay, wrongReads } = seen;
   if (wrongReads !== undefined) options.onWrongReads(wrongReads);
   if (seen.fullStore !== undefined) options.onFullStore(seen.fullStore);
+  options.onInserted(seen.insertedKeys);
   const types = [...(byType ?? [])];
   const usedTypes = types.filter(([, one]) => one.latency.count > 0);
   const leaderChanged = (await store.findLeader()) !== leader;
@@ -102,6 +104,7 @@ export async function measureCombination(
     perSecond: completed === 0 ? 0 : completed / seconds,
     ...deriveFigures(latency, counts),
     series,
+    ...(seen.reads.empty > 0 && { emptyReadShare: seen.reads.empty / seen.reads.total }),
     ...(byType && {
       latencyByType: Object.fromEntries(usedTypes.map(([f, one]) => [f, one.latency.summary()])),
       functions: Object.fromEntries(

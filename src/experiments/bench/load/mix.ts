@@ -14,6 +14,7 @@ export const YCSB_WORKLOADS: ReadonlyMap<string, OperationMix> = new Map<string,
   ['ycsb-f', { shares: { read: 0.5, 'read-modify-write': 0.5 } }],
 ]);
 
+const INSERTED_KEYS_KEPT = 32;
 const DEFAULT_SCAN_LENGTHS = [1, 100] as const;
 
 /** Draws the operations of mixes as YCSB does. All measurements of a worker share the inserted keys. */
@@ -25,6 +26,8 @@ export class YcsbKeySpace {
   readonly #inserting = new Map<string, number>();
   /** The number of keys that this worker knows: those of the load phase, and then its own. */
   #allocated: number;
+  /** The keys of the last acknowledged inserts. */
+  readonly insertedKeys: string[] = [];
 
   constructor(
     stream: OperationStream,
@@ -76,6 +79,8 @@ export class YcsbKeySpace {
       }
       const written = await client.invoke({ ...invocation, f: 'write' }, leftNs);
       if (f === 'insert' && written.type !== 'ok') this.#verifier.markUnwritten(key);
+      else if (f === 'insert' && this.insertedKeys.push(key) > INSERTED_KEYS_KEPT)
+        this.insertedKeys.shift();
       this.#inserting.delete(key);
       return written;
     };
@@ -104,5 +109,5 @@ function requireScannedValues(completion: Completion): Completion {
   const hasValues = Array.isArray(completion.value) && completion.value.length > 0;
   return hasValues
     ? completion
-    : { type: 'fail', error: 'the scan did not return a list of values' };
+    : { type: 'fail', error: 'the scan returned no list, or an empty one' };
 }

@@ -24,9 +24,10 @@ export async function readBackKeys(
   { store, operations, stream, clock, signal, unmeasured }: PrepareOptions,
   run: RunConfig,
   unwrittenKeys: readonly string[],
+  insertedKeys: readonly string[],
 ): Promise<ReadBackResult> {
   const writer = operations.find(({ type }) => type !== 'txn' && type !== 'workload');
-  const keys = stream.sampleUnreadKeys(READ_BACK_KEYS_MAX);
+  const keys = [...stream.sampleUnreadKeys(READ_BACK_KEYS_MAX), ...insertedKeys];
   if (writer === undefined || keys.length === 0 || !store.target.functions.includes('read'))
     return {};
   const verifier = new ReadVerifier(stream.data, unwrittenKeys);

@@ -12,6 +12,8 @@ export interface WrongReads {
   readonly example: string;
 }
 
+export type ReadCounts = Readonly<Record<'total' | 'empty', number>>;
+
 export function sumWrongReads(all: readonly (WrongReads | undefined)[]): WrongReads | undefined {
   const found = all.filter((one) => one !== undefined);
   const [first] = found;
@@ -31,6 +33,7 @@ export class ReadVerifier {
   readonly #unwritten: Set<string>;
   /** The first keys that transactions have written. The load phase does not write these. */
   readonly #committed = new Set<string>();
+  #reads = { total: 0, empty: 0 };
   #wrongReads: WrongReads | undefined;
 
   constructor(sizes: ValueSizes, unwritten: Iterable<string>) {
@@ -49,11 +52,22 @@ export class ReadVerifier {
     return found;
   }
 
+  /** Counts the reads since the last call, and those that were allowed to find no value and did so. */
+  takeReadCounts(): ReadCounts {
+    const counts = this.#reads;
+    this.#reads = { total: 0, empty: 0 };
+    return counts;
+  }
+
   /** Must be called before the operation is sent. Returns undefined if the result does not matter. */
   prepareCheck({ f, key = '', value }: Invocation, mayBeStale: boolean): ResultCheck | undefined {
     if (f === 'read') {
       const mustExist = !mayBeStale && !this.#isUnwritten(key);
-      return (result) => this.#checkValue(key, result, mustExist);
+      return (result) => {
+        this.#reads.total++;
+        if (result === null && !mustExist) this.#reads.empty++;
+        return this.#checkValue(key, result, mustExist);
+      };
     }
     if (f === 'txn') return this.#prepareTransactionCheck(value, mayBeStale);
     if (f !== 'write' || !this.#isUnwritten(key)) return undefined;

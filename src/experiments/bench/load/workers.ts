@@ -80,6 +80,8 @@ function sumResults(results: readonly JobResult[]): JobResult {
     slowErrorTimeShare: sum(({ slowErrorTimeShare }) => slowErrorTimeShare) / results.length,
     ...(first.startDelay && { startDelay: merge(({ startDelay }) => startDelay) }),
     ...(first.byType && { byType: new Map(byType) }),
+    reads: { total: sum(({ reads }) => reads.total), empty: sum(({ reads }) => reads.empty) },
+    insertedKeys: first.insertedKeys,
     wrongReads: sumWrongReads(results.map(({ wrongReads }) => wrongReads)),
     fullStore: results.find(({ fullStore }) => fullStore !== undefined)?.fullStore,
   };

@@ -19,7 +19,11 @@ async function serve(request, response) {
   if (freeMs > nowMs) await sleep(freeMs - nowMs);
   if (f === 'write' && ++writes % loseEvery !== 0) values.set(key, value);
   const stored = values.get(key) ?? null;
-  response.end(JSON.stringify({ read: stored, write: value, scan: [stored] }[f]));
+  response.end(
+    JSON.stringify(
+      { read: stored, write: value, scan: f === 'scan' && Array(value).fill(stored) }[f],
+    ),
+  );
 }
 
 createServer((request, response) => {
