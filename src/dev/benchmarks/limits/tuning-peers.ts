@@ -93,10 +93,10 @@ export const tuningPostgres: Scenario = {
         const script =
           '\\set aid random(1, 1000000)\nUPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = :aid;\n';
         await writeFile(path.join(directory, 'write.sql'), script);
-        await runPeer('-U gong -i -q -s 10 postgres');
+        await runPeer('-U gong -i -q -s 10 gong');
         return Number(
           /^tps = ([\d.]+)/m.exec(
-            await runPeer('-U gong -n -c 16 -T 6 -f write.sql postgres'),
+            await runPeer('-U gong -n -c 16 -T 6 -f write.sql gong'),
           )?.[1],
         );
       },
