@@ -50,6 +50,8 @@ export function makeRedisTarget(
     asServer: { formatUrl: (address) => `redis://${address}` },
     readModes: ['any', 'primary'],
     functions: SUPPORTED_FUNCTIONS,
+    // An MSET blocks the other clients of the server, so it must stay short.
+    batchLoading: { keysMax: 500 },
     hasLeader: hasFailover,
     reportsLaggingTerm: true,
     roles: nodeRolesFor(config),
