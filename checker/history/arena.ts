@@ -89,6 +89,14 @@ export class SequenceInterner {
     return this.#words.subarray(content, content + this.getEntryLength(index));
   }
 
+  /** Returns one word of an entry, which is cheaper than a view. */
+  wordAt(index: number, offset: number): number {
+    if (index < this.#baseCount && this.#base !== undefined)
+      return this.#base.wordAt(index, offset);
+    const start = this.#starts[index - this.#baseCount] as number;
+    return this.#words[start + ENTRY_HEADER_WORDS + offset] as number;
+  }
+
   /** Returns a copy of a byte entry. */
   bytes(index: number): Uint8Array<ArrayBuffer> {
     if (index < this.#baseCount && this.#base !== undefined) return this.#base.bytes(index);

@@ -285,6 +285,8 @@ export class ColumnPairing {
     const number = this.#rows.f[row] as number;
     const f = this.#functions.texts[number] as string;
     if (!(this.#hasRules[number] ??= rules.concerns(f))) return;
+    // A completion that repeats its argument changes nothing, unless it holds reads of nil.
+    if (this.#rows.input[row] === this.#rows.output[row] && f !== 'txn') return;
     const input = this.values.value(this.#rows.input[row] as number);
     const output = this.values.value(this.#rows.output[row] as number);
     const settled = rules.settle(f, { input, output }, this.#position);

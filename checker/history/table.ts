@@ -375,10 +375,22 @@ export class Cursor implements Operation {
 
   /** Returns an independent copy of the current row. */
   copy(): Operation {
-    const { id, process, f, key, input, output, outcome, applied, invoke } = this;
-    const { return: returned, invokeTime, returnTime, node, servedBy } = this;
-    const times = { invoke, return: returned, invokeTime, returnTime };
-    return { id, process, f, key, input, output, outcome, applied, ...times, node, servedBy };
+    return {
+      id: this.id,
+      process: this.process,
+      f: this.f,
+      key: this.key,
+      input: this.input,
+      output: this.output,
+      outcome: this.outcome,
+      applied: this.applied,
+      invoke: this.invoke,
+      return: this.return,
+      invokeTime: this.invokeTime,
+      returnTime: this.returnTime,
+      node: this.node,
+      servedBy: this.servedBy,
+    };
   }
 
   get id(): number {

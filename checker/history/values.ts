@@ -1,5 +1,5 @@
 import { SequenceInterner, type ArenaSnapshot } from './arena.ts';
-import { CheckerBug } from '../assert.ts';
+import { CheckerBug, defined } from '../assert.ts';
 import type { Json } from './history.ts';
 import { isArray } from './json.ts';
 
@@ -28,6 +28,9 @@ const ENTRY_KIND_OBJECT = 6;
 
 /** The size limit of the cache of decoded values, in arena words. */
 const DECODE_CACHE_WORDS_MAX = 1 << 22;
+
+/** Larger objects need a sort that is not quadratic. */
+const INSERTION_SORT_MEMBERS_MAX = 32;
 
 /** A snapshot of a value store, for another thread. */
 export type ValuesSnapshot = ArenaSnapshot;
@@ -129,6 +132,19 @@ export class Values {
     return -2 - index;
   }
 
+  /**
+   * Like `endArray`, for elements that alternate between the name and the value of a member.
+   * Returns the id of that object, or undefined if a name is repeated.
+   */
+  endObject(begin: number): number | undefined {
+    const stack = this.#stack;
+    const end = this.#top;
+    this.#top = begin;
+    sortMembers(stack, begin, end);
+    for (let at = begin + 2; at < end; at += 2) if (stack[at] === stack[at - 2]) return undefined;
+    return -2 - this.#arena.entry(ENTRY_KIND_OBJECT, stack, begin, end);
+  }
+
   /** Discards all arrays under construction. */
   abandonArrays(): void {
     this.#top = 0;
@@ -141,12 +157,14 @@ export class Values {
   }
 
   #internObject(value: { readonly [key: string]: Json }): number {
-    const members = Object.keys(value)
-      .filter((name) => value[name] !== undefined)
-      .map((name) => ({ name: this.id(name), value: this.id(value[name] ?? null) }))
-      .toSorted((a, b) => b.name - a.name);
-    const words = Int32Array.from(members.flatMap((member) => [member.name, member.value]));
-    return -2 - this.#arena.entry(ENTRY_KIND_OBJECT, words, 0, words.length);
+    const begin = this.beginArray();
+    for (const name of Object.keys(value)) {
+      const member = value[name];
+      if (member === undefined) continue;
+      this.element(this.#internString(name));
+      this.element(this.id(member));
+    }
+    return defined(this.endObject(begin), 'two member names have one id');
   }
 
   #internString(value: string): number {
@@ -184,22 +202,62 @@ export class Values {
       case ENTRY_KIND_UTF16_STRING:
         return Array.from(this.#arena.words(index), (unit) => String.fromCharCode(unit)).join('');
       case ENTRY_KIND_ARRAY:
-        return Array.from(this.#arena.words(index), (id) => this.value(id));
+        return this.#decodeArray(index);
       case ENTRY_KIND_OBJECT:
-        return this.#decodeObject(this.#arena.words(index));
+        return this.#decodeObject(index);
       default:
         throw new CheckerBug(`unknown value kind: ${kind}`);
     }
   }
 
-  #decodeObject(words: Int32Array): Json {
-    const members: [string, Json][] = [];
-    for (let i = 0; i < words.length; i += 2) {
-      const name = this.value(words[i] as number) as string;
-      members.push([name, this.value(words[i + 1] as number)]);
+  #decodeArray(index: number): Json {
+    const arena = this.#arena;
+    // oxlint-disable-next-line unicorn/no-new-array -- `push` would reserve 17 elements for a pair
+    const array = new Array<Json>(arena.getEntryLength(index));
+    for (let i = 0; i < array.length; i++) array[i] = this.value(arena.wordAt(index, i));
+    return array;
+  }
+
+  #decodeObject(index: number): Json {
+    const arena = this.#arena;
+    let object: Record<string, Json> = {};
+    for (let i = 0, length = arena.getEntryLength(index); i < length; i += 2) {
+      const name = this.value(arena.wordAt(index, i)) as string;
+      const member = this.value(arena.wordAt(index, i + 1));
+      // Assignment would set the prototype.
+      if (name === '__proto__') object = { ...object, [name]: member };
+      else object[name] = member;
     }
-    // Assignment would mishandle a member named __proto__.
-    return Object.fromEntries(members);
+    return object;
+  }
+}
+
+/** Sorts pairs of a name and a value in place, by descending id of the name. */
+function sortMembers(words: Int32Array, begin: number, end: number): void {
+  if (end - begin > 2 * INSERTION_SORT_MEMBERS_MAX)
+    return sortManyMembers(words.subarray(begin, end));
+  for (let next = begin + 2; next < end; next += 2) {
+    const name = words[next] as number;
+    const value = words[next + 1] as number;
+    let at = next;
+    for (; at > begin && (words[at - 2] as number) < name; at -= 2) {
+      words[at] = words[at - 2] as number;
+      words[at + 1] = words[at - 1] as number;
+    }
+    words[at] = name;
+    words[at + 1] = value;
+  }
+}
+
+function sortManyMembers(words: Int32Array): void {
+  const unsorted = words.slice();
+  const offsets: number[] = [];
+  for (let at = 0; at < words.length; at += 2) offsets.push(at);
+  offsets.sort((a, b) => (unsorted[b] as number) - (unsorted[a] as number));
+  let at = 0;
+  for (const offset of offsets) {
+    words[at++] = unsorted[offset] as number;
+    words[at++] = unsorted[offset + 1] as number;
   }
 }
 

@@ -11,32 +11,22 @@ import { OperationInterpreter } from '../operations.ts';
 import { FastPathLineReader } from '../fast-path-lines.ts';
 import type { ReadOptions } from '../formats.ts';
 import type { ScanOptions } from '../json/scan.ts';
+import { UNSCANNED_VALUE_ID } from '../value-scanner.ts';
+import {
+  continuesToken,
+  EdnValueScanner,
+  keywordEnd,
+  skipWhitespace,
+} from './edn-value-scanner.ts';
 
 const NEWLINE = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
-const SPACE = 0x20;
 const ASCII_DOUBLE_QUOTE = 0x22;
-const COMMA = 0x2c;
-const MINUS = 0x2d;
-const ASCII_ZERO = 0x30;
 const COLON = 0x3a;
 const OPEN_BRACKET = 0x5b;
-const BACKSLASH = 0x5c;
 const CLOSE_BRACKET = 0x5d;
-const ASCII_LOWERCASE_N = 0x6e;
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
-
-/** Byte classes: 1 if allowed unescaped in a string, 2 if also allowed in a keyword. */
-const BYTE_CLASS_TABLE = Uint8Array.from({ length: 256 }, (_, byte) => {
-  if (byte < SPACE || byte > 0x7e || byte === ASCII_DOUBLE_QUOTE || byte === BACKSLASH) return 0;
-  return /[\w.*+!?<>=/:-]/.test(String.fromCharCode(byte)) ? 2 : 1;
-});
-
-/** Integers up to this length are exact. Longer ones go to the general parser. */
-const EXACT_DIGITS_MAX = 15;
-/** Marks a value that the fast path cannot parse. It differs from every id. */
-const UNPARSED_VALUE_ID = 0x7fff_ffff;
 
 const EVENT_TYPE_BYTES = ['invoke', 'ok', 'fail', 'info'].map(encodeUtf8);
 const [INVOKE, OK, FAIL, INFO] = [0, 1, 2, 3];
@@ -45,7 +35,7 @@ const FIELD_NAME_BYTES = ['type', 'process', 'f', 'value', 'key', 'time', 'index
 const [TYPE, PROCESS, F, VALUE, KEY, TIME, INDEX] = [0, 1, 2, 3, 4, 5, 6];
 
 /**
- * Reads Jepsen's `history.edn` into columns. A line with one map of simple values is converted from
+ * Reads Jepsen's `history.edn` into columns. A line with one map of the usual fields is converted from
  * bytes to numbers without intermediate strings or objects. All other lines, including invalid
  * ones, go to the general reader.
  */
@@ -62,11 +52,12 @@ export class EdnFastPath {
   readonly #isNumber = new Map<number, boolean>();
   /** The bits of the fields that the general reader has seen. The first time fixes the kind of all times. */
   #knownFields = 0;
-  #end = 0;
+  readonly #scanner: EdnValueScanner;
 
   constructor(options: ReadOptions, { isShared = false }: ScanOptions) {
     const completions = completionsOf('edn', options);
     this.#pairing = new ColumnPairing(isShared, 0, completions);
+    this.#scanner = new EdnValueScanner(this.#pairing.values);
     this.#operations = new OperationInterpreter(
       { nil: 'unknown', ...options },
       { fields: 'exact', isShared },
@@ -88,6 +79,7 @@ export class EdnFastPath {
   /** Parses one newline-terminated line. Returns false if it needs the general reader. */
   #parseLine(bytes: Uint8Array, start: number): boolean {
     const pairing = this.#pairing;
+    const scanner = this.#scanner;
     const { processes, shape } = this.#operations;
     let at = skipWhitespace(bytes, start);
     if (bytes[at] !== OPEN_BRACE || processes.hasRenumbered || shape.isTransactional) return false;
@@ -113,6 +105,7 @@ export class EdnFastPath {
       if (field === TYPE || field === F) {
         if (bytes[at] !== COLON) return false;
         at = keywordEnd(bytes, begin + 1);
+        if (at === begin + 1) return false;
         if (field === TYPE) type = matchToken(EVENT_TYPE_BYTES, bytes, begin + 1, at);
         else {
           isRead = matchToken(READ_FUNCTION_BYTES, bytes, begin + 1, at) !== NEEDS_GENERAL_PARSER;
@@ -122,30 +115,28 @@ export class EdnFastPath {
         // The value is a pair whose key is a number, keyword or string.
         if (bytes[at] !== OPEN_BRACKET) return false;
         const first = skipWhitespace(bytes, at + 1);
-        key = this.#parseNameId(bytes, first);
+        key = scanner.scanName(bytes, first);
         isNumberKey = isNumberAt(bytes, first);
-        if (key === UNPARSED_VALUE_ID || BYTE_CLASS_TABLE[bytes[this.#end] as number] === 2)
-          return false;
-        value = this.#parseSimpleValue(bytes, skipWhitespace(bytes, this.#end));
-        at = skipWhitespace(bytes, this.#end);
-        if (value === UNPARSED_VALUE_ID || bytes[at++] !== CLOSE_BRACKET) return false;
+        if (key === UNSCANNED_VALUE_ID || continuesToken(bytes, scanner.end)) return false;
+        value = scanner.scan(bytes, skipWhitespace(bytes, scanner.end));
+        at = skipWhitespace(bytes, scanner.end);
+        if (value === UNSCANNED_VALUE_ID || bytes[at++] !== CLOSE_BRACKET) return false;
       } else if (field === KEY) {
         if (shape.isIndependent) return false;
-        key = this.#parseNameId(bytes, at);
-        if (key === UNPARSED_VALUE_ID) return false;
+        key = scanner.scanName(bytes, at);
+        if (key === UNSCANNED_VALUE_ID) return false;
         isNumberKey = isNumberAt(bytes, at);
-        at = this.#end;
+        at = scanner.end;
       } else {
-        const its =
-          field === VALUE ? this.#parseSimpleValue(bytes, at) : this.#parseInteger(bytes, at);
-        if (its === UNPARSED_VALUE_ID) return false;
-        at = this.#end;
+        const its = field === VALUE ? scanner.scan(bytes, at) : scanner.scanInteger(bytes, at);
+        if (its === UNSCANNED_VALUE_ID) return false;
+        at = scanner.end;
         if (field === VALUE) value = its;
         else if (field === PROCESS) process = its;
         else if (field === TIME) time = its * this.#operations.instants.nsPerUnit;
         else if (field === INDEX) index = its;
       }
-      if (BYTE_CLASS_TABLE[bytes[at] as number] === 2) return false;
+      if (continuesToken(bytes, at)) return false;
       at = skipWhitespace(bytes, at);
     }
     at = skipWhitespace(bytes, at + 1);
@@ -222,79 +213,6 @@ export class EdnFastPath {
     this.#reader.skipLine();
     return true;
   }
-
-  /** Returns the string id of a keyword, string or integer, or UNPARSED_VALUE_ID for anything else. */
-  #parseNameId(bytes: Uint8Array, start: number): number {
-    const byte = bytes[start] as number;
-    if (byte === ASCII_DOUBLE_QUOTE) return this.#parseString(bytes, start);
-    const begin = byte === COLON ? start + 1 : start;
-    this.#end = keywordEnd(bytes, begin);
-    if (byte !== COLON && this.#parseInteger(bytes, start) === UNPARSED_VALUE_ID)
-      return UNPARSED_VALUE_ID;
-    return this.#end === begin
-      ? UNPARSED_VALUE_ID
-      : this.#pairing.values.ascii(bytes, begin, this.#end);
-  }
-
-  #parseString(bytes: Uint8Array, start: number): number {
-    let at = start + 1;
-    while (BYTE_CLASS_TABLE[bytes[at] as number] !== 0) at++;
-    if (bytes[at] !== ASCII_DOUBLE_QUOTE) return UNPARSED_VALUE_ID;
-    this.#end = at + 1;
-    return this.#pairing.values.ascii(bytes, start + 1, at);
-  }
-
-  /** Parses an integer and stores its end offset in `#end`. */
-  #parseInteger(bytes: Uint8Array, start: number): number {
-    const first = bytes[start] === MINUS ? start + 1 : start;
-    let at = first;
-    let number = 0;
-    for (let digit = (bytes[at] as number) - ASCII_ZERO; digit >>> 0 <= 9;) {
-      number = 10 * number + digit;
-      digit = (bytes[++at] as number) - ASCII_ZERO;
-    }
-    this.#end = at;
-    const hasZero = bytes[first] === ASCII_ZERO && (at > first + 1 || first > start);
-    if (at === first || at > first + EXACT_DIGITS_MAX || hasZero) return UNPARSED_VALUE_ID;
-    return first === start ? number : -number;
-  }
-
-  /** Returns the id of a simple value and stores its end offset in `#end`. */
-  #parseSimpleValue(bytes: Uint8Array, start: number): number {
-    const { values } = this.#pairing;
-    const byte = bytes[start] as number;
-    if (byte === ASCII_DOUBLE_QUOTE) return this.#parseString(bytes, start);
-    if (byte === COLON) return this.#parseNameId(bytes, start);
-    if (byte === OPEN_BRACKET) return this.#parseArray(bytes, start);
-    if (byte === ASCII_LOWERCASE_N) {
-      this.#end = start + 3;
-      const isNil = bytes[start + 1] === 0x69 && bytes[start + 2] === 0x6c;
-      return isNil && BYTE_CLASS_TABLE[bytes[start + 3] as number] !== 2
-        ? NULL_VALUE_ID
-        : UNPARSED_VALUE_ID;
-    }
-    const number = this.#parseInteger(bytes, start);
-    return number === UNPARSED_VALUE_ID ? UNPARSED_VALUE_ID : values.number(number);
-  }
-
-  #parseArray(bytes: Uint8Array, start: number): number {
-    const { values } = this.#pairing;
-    const array = values.beginArray();
-    let at = skipWhitespace(bytes, start + 1);
-    while (bytes[at] !== CLOSE_BRACKET) {
-      // Nested arrays and syntax errors go to the general parser.
-      const element =
-        bytes[at] === OPEN_BRACKET ? UNPARSED_VALUE_ID : this.#parseSimpleValue(bytes, at);
-      if (element === UNPARSED_VALUE_ID || BYTE_CLASS_TABLE[bytes[this.#end] as number] === 2) {
-        values.abandonArrays();
-        return UNPARSED_VALUE_ID;
-      }
-      values.element(element);
-      at = skipWhitespace(bytes, this.#end);
-    }
-    this.#end = at + 1;
-    return values.endArray(array);
-  }
 }
 
 function encodeUtf8(word: string): Uint8Array {
@@ -303,19 +221,6 @@ function encodeUtf8(word: string): Uint8Array {
 
 function isNumberAt(bytes: Uint8Array, at: number): boolean {
   return bytes[at] !== ASCII_DOUBLE_QUOTE && bytes[at] !== COLON;
-}
-
-/** In EDN, commas are whitespace. */
-function skipWhitespace(bytes: Uint8Array, start: number): number {
-  let at = start;
-  while (bytes[at] === SPACE || bytes[at] === COMMA) at++;
-  return at;
-}
-
-function keywordEnd(bytes: Uint8Array, start: number): number {
-  let at = start;
-  while (BYTE_CLASS_TABLE[bytes[at] as number] === 2) at++;
-  return at;
 }
 
 /** Returns the index of the word that equals the byte range, or UNKNOWN. */

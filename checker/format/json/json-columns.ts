@@ -104,11 +104,7 @@ export class JsonFastPath {
     if (this.#wasDeferred) this.#cacheGeneralReaderResult();
     const line = this.#line;
     const next = line.scan(bytes, start);
-    if (next === NEEDS_GENERAL_PARSER) {
-      // The scan may have stopped inside an array.
-      this.#pairing.values.abandonArrays();
-      return NEEDS_GENERAL_PARSER;
-    }
+    if (next === NEEDS_GENERAL_PARSER) return NEEDS_GENERAL_PARSER;
     const isRead = this.#functions.get(line.f);
     const isPlain = (line.names & ~this.#plainNames) === 0;
     if (isPlain && (line.seen & REQUIRED_FIELDS_MASK) !== REQUIRED_FIELDS_MASK)

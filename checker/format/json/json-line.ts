@@ -34,10 +34,11 @@ import {
 import { LINE_BYTES_MAX } from './jsonl.ts';
 import { LineLayouts, type VariableValue } from './line-layouts.ts';
 import { unknownFieldBit, type UnknownFieldNames } from './unknown-field-names.ts';
+import { SCANNED_DEPTH_MAX, UNSCANNED_VALUE_ID } from '../value-scanner.ts';
+import { JsonValueScanner } from './json-value-scanner.ts';
 
 const NEWLINE = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
-const SPACE = 0x20;
 const ASCII_DOUBLE_QUOTE = 0x22;
 const COMMA = 0x2c;
 const MINUS = 0x2d;
@@ -45,7 +46,6 @@ const ASCII_DECIMAL_POINT = 0x2e;
 const ASCII_ZERO = 0x30;
 const COLON = 0x3a;
 const OPEN_BRACKET = 0x5b;
-const CLOSE_BRACKET = 0x5d;
 const ASCII_LOWERCASE_N = 0x6e;
 const ASCII_LOWERCASE_T = 0x74;
 const OPEN_BRACE = 0x7b;
@@ -59,20 +59,12 @@ const POWERS_OF_10 = Float64Array.from({ length: EXACT_DIGITS_MAX + 1 }, (_, i) 
 /** The limit for the digits above the last nine, so that their product with 10⁹ is exact. */
 const TIMESTAMP_HIGH_PART_MAX = 2 ** 53 / 5 ** 9;
 
-/** Arrays nested more deeply go to the general parser. */
-const ARRAY_NESTING_MAX = 16;
-
 const UNKNOWN_LAYOUT = -2;
 
 // V8 compiles a module's own constants into the code, but loads imported ones on every use.
 const NO_VALUE = NULL_VALUE_ID;
 const [INDEX, TIME, PROCESS] = [INDEX_FIELD_CODE, FIELD_TIME, FIELD_PROCESS];
 const INTEGER_FIELDS_MASK = (INDEX | TIME | PROCESS | FIELD_VALUE) & FIELD_PRESENCE_MASK;
-
-/** No array has this id. */
-const INVALID_ARRAY_ID = 0;
-/** No value has this id. */
-const INVALID_ELEMENT_ID = 0x7fff_ffff;
 
 /** 1 for each byte that can start a JSON value other than a string. */
 const NON_STRING_START_BYTES = Uint8Array.from({ length: 256 }, (_, byte) =>
@@ -84,11 +76,10 @@ const JSON_TYPE_NUMBER = 0;
 const JSON_TYPE_STRING = 1;
 const JSON_TYPE_BOOLEAN = 2;
 const JSON_TYPE_NULL = 3;
-const JSON_TYPE_ARRAY = 4;
 
 /**
  * Scans one JSON event from bytes without allocating. It accepts fields in any order, unknown
- * fields, and values that are integers, unescaped strings, booleans, null or arrays of those. The
+ * fields, and values that are integers, unescaped strings, booleans, null, arrays or objects. The
  * results stay in the scanner's fields until the next line.
  */
 export class LineScanner {
@@ -126,8 +117,7 @@ export class LineScanner {
   node = 0;
   nodeEnd = 0;
   applied = 1;
-  /** The end offset of the last array or element read. */
-  #end = 0;
+  readonly #collections: JsonValueScanner;
   /** Whether a skipped value may contradict the type `ok`. */
   #mayDenySuccess = false;
   readonly #layouts = new LineLayouts();
@@ -141,6 +131,7 @@ export class LineScanner {
    */
   constructor(values: Values, others: UnknownFieldNames, isNativeFormat: boolean) {
     this.#values = values;
+    this.#collections = new JsonValueScanner(values);
     this.#others = others;
     this.#isNativeFormat = isNativeFormat;
   }
@@ -205,10 +196,7 @@ export class LineScanner {
         field < 0
           ? this.#skipValue(bytes, at, step.unknownName)
           : this.#scanLikelyInteger(bytes, at, field);
-      if (at < 0) {
-        this.#values.abandonArrays();
-        break;
-      }
+      if (at < 0) break;
       step = step.next;
     }
     return UNKNOWN_LAYOUT;
@@ -283,7 +271,7 @@ export class LineScanner {
 
   /** Skips the value of an ignored field. Returns its end, or UNKNOWN. */
   #skipValue(bytes: Uint8Array, begin: number, unknownName: number): number {
-    const end = validateAndSkipValue(bytes, begin, ARRAY_NESTING_MAX, this.#isNativeFormat);
+    const end = validateAndSkipValue(bytes, begin, SCANNED_DEPTH_MAX, this.#isNativeFormat);
     if (end < 0 || unknownName < 0) return end;
     if (this.#others.skippable[unknownName]?.has(bytes, begin, end) === false)
       this.#mayDenySuccess = true;
@@ -324,7 +312,6 @@ export class LineScanner {
     const byte = bytes[at] as number;
     let kind = JSON_TYPE_NULL;
     let number = 0;
-    let id = NULL_VALUE_ID;
     if (byte === ASCII_DOUBLE_QUOTE) {
       kind = JSON_TYPE_STRING;
       do at++;
@@ -353,11 +340,10 @@ export class LineScanner {
       if (bytes[first] === ASCII_ZERO && (at > first + 1 || byte === MINUS))
         return NEEDS_GENERAL_PARSER;
       if (byte === MINUS) number = -number;
-    } else if (byte === OPEN_BRACKET) {
-      kind = JSON_TYPE_ARRAY;
-      id = this.#parseArray(bytes, at, ARRAY_NESTING_MAX);
-      if (id === INVALID_ARRAY_ID) return NEEDS_GENERAL_PARSER;
-      at = this.#end;
+    } else if (byte === OPEN_BRACKET || byte === OPEN_BRACE) {
+      if (field !== FIELD_VALUE) return NEEDS_GENERAL_PARSER;
+      this.value = this.#collections.scan(bytes, at);
+      return this.value === UNSCANNED_VALUE_ID ? NEEDS_GENERAL_PARSER : this.#collections.end;
     } else {
       at = literalEnd(bytes, at);
       if (at === NEEDS_GENERAL_PARSER) return NEEDS_GENERAL_PARSER;
@@ -400,7 +386,8 @@ export class LineScanner {
         if (kind === JSON_TYPE_NUMBER) this.value = values.number(number);
         else if (kind === JSON_TYPE_STRING) this.value = values.ascii(bytes, begin + 1, at - 1);
         else
-          this.value = kind === JSON_TYPE_BOOLEAN ? values.boolean(byte === ASCII_LOWERCASE_T) : id;
+          this.value =
+            kind === JSON_TYPE_BOOLEAN ? values.boolean(byte === ASCII_LOWERCASE_T) : NO_VALUE;
         break;
       case FIELD_KEY:
         if (kind === JSON_TYPE_STRING) {
@@ -465,63 +452,6 @@ export class LineScanner {
     this.timeText = String.fromCharCode(...bytes.subarray(start, end));
     this.time = Number(this.timeText);
     return end;
-  }
-
-  /** Returns the array's id, or INVALID_ARRAY_ID, and stores its end offset in `#end`. */
-  #parseArray(bytes: Uint8Array, start: number, depth: number): number {
-    const values = this.#values;
-    const array = values.beginArray();
-    let at = skipSpaces(bytes, start + 1);
-    if (bytes[at] === CLOSE_BRACKET) {
-      this.#end = at + 1;
-      return values.endArray(array);
-    }
-    for (;;) {
-      const first = at;
-      let digit = (bytes[at] as number) - ASCII_ZERO;
-      let id = 0;
-      if (digit >>> 0 <= 9) {
-        // Most arrays are long sets of small integers.
-        do {
-          id = (Math.imul(id, 10) + digit) | 0;
-          digit = (bytes[++at] as number) - ASCII_ZERO;
-        } while (digit >>> 0 <= 9);
-        if (at > first + INT32_SAFE_DIGITS_MAX || (bytes[first] === ASCII_ZERO && at > first + 1))
-          return INVALID_ARRAY_ID;
-      } else {
-        id = this.#parseArrayElement(bytes, at, depth);
-        if (id === INVALID_ELEMENT_ID) return INVALID_ARRAY_ID;
-        at = this.#end;
-      }
-      values.element(id);
-      if (bytes[at] === SPACE) at = skipSpaces(bytes, at);
-      const after = bytes[at++];
-      if (after === CLOSE_BRACKET) break;
-      if (after !== COMMA) return INVALID_ARRAY_ID;
-      if (bytes[at] === SPACE) at = skipSpaces(bytes, at);
-    }
-    this.#end = at;
-    return values.endArray(array);
-  }
-
-  /** Parses any element but a small integer, and sets `#end`. Returns an id or INVALID_ELEMENT_ID. */
-  #parseArrayElement(bytes: Uint8Array, start: number, depth: number): number {
-    const values = this.#values;
-    const byte = bytes[start] as number;
-    if (byte === ASCII_DOUBLE_QUOTE) {
-      let at = start + 1;
-      while (UNESCAPED_BYTE_TABLE[bytes[at] as number] === 1) at++;
-      if (bytes[at] !== ASCII_DOUBLE_QUOTE) return INVALID_ELEMENT_ID;
-      this.#end = at + 1;
-      return values.ascii(bytes, start + 1, at);
-    }
-    if (byte === OPEN_BRACKET) {
-      const id = depth > 1 ? this.#parseArray(bytes, start, depth - 1) : INVALID_ARRAY_ID;
-      return id === INVALID_ARRAY_ID ? INVALID_ELEMENT_ID : id;
-    }
-    this.#end = literalEnd(bytes, start);
-    if (this.#end === NEEDS_GENERAL_PARSER) return INVALID_ELEMENT_ID;
-    return byte === ASCII_LOWERCASE_N ? NULL_VALUE_ID : values.boolean(byte === ASCII_LOWERCASE_T);
   }
 }
 

@@ -29,7 +29,6 @@ function scanLast(lines: string[], isNativeFormat: boolean, values: Values, rest
   let next = -1;
   for (const line of lines) {
     next = scanner.scan(Buffer.from(`${line}\n${rest}`), 0);
-    values.abandonArrays();
   }
   if (next < 0) return 'general parser';
   // The scanner does not reset these fields, because `seen` says whether they are valid.

@@ -167,8 +167,6 @@ export class HistoryScanner {
   }
 
   #parseLineSlowPath(line: Uint8Array): ScanError | undefined {
-    // The fast path may have stopped inside an array.
-    this.#pairing.values.abandonArrays();
     if (line.length > LINE_BYTES_MAX) return this.#lineTooLongError();
     const { position } = this.#pairing;
     const event = parseLine(this.#decoder, line, this.#objection);
