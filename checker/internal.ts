@@ -2,6 +2,7 @@
 export { findSmallWitness, SMALL_HISTORY_OPS_MAX } from './engines/small-search.ts';
 export { canUseStrictReader } from './format/column-reader.ts';
 export { SET_READ_MESSAGE } from './format/edn/set-reads.ts';
+export type { EntryObserver, ObservedEntry } from './format/entry-observer.ts';
 export { isStrictJsonl } from './format/strict-jsonl.ts';
 export { formatValue } from './format/entries.ts';
 export {

@@ -23,7 +23,8 @@ export function openColumns(
   const { writeResults, mapping } = reading;
   if (writeResults === 'previous' || changesResults(mapping) || mapping?.skip !== undefined)
     return openGeneralReader(format, reading, options);
-  if (format === 'jsonl' && canUseStrictReader(reading)) return openStrictReader(options);
+  if (format === 'jsonl' && canUseStrictReader(reading) && options.observer === undefined)
+    return openStrictReader(options);
   if (reading.mapping === undefined && (format === 'json' || format === 'jsonl')) {
     return new JsonFastPath(format, reading, options).columnReader;
   }
@@ -68,11 +69,12 @@ function openStrictReader(options: ScanOptions): ColumnReader {
 export function openGeneralReader(
   format: FormatName,
   reading: ReadOptions,
-  { isShared = false }: ScanOptions,
+  { isShared = false, observer }: ScanOptions,
 ): ColumnReader {
   const completions = completionsOf(format, reading);
   const pairing = new ColumnPairing(isShared, 0, completions);
   const reader = openHistory(format, reading, pairing, isShared);
+  reader.observer = observer;
   const options = { completions, order: reading.order };
   return {
     push: (chunk) => toColumnError(reader.push(chunk)),

@@ -16,6 +16,8 @@ import type {
 import type { HistoryValueShape } from './shape.ts';
 import { concatBytes } from './text-encoding.ts';
 import type { FieldReport } from './fields/usage.ts';
+import type { EntryObserver } from './entry-observer.ts';
+import { asObjectOrEmpty } from '../history/json.ts';
 
 /** A consumer of history events, in order. */
 export interface EventSink {
@@ -42,6 +44,8 @@ const NEWLINE = 10;
  * line of each event, because events and lines need not correspond one to one.
  */
 export class HistoryReader {
+  /** @internal Must be set before the first chunk. */
+  observer: EntryObserver | undefined;
   readonly #entries: EntryReader;
   readonly #interpreter: EntryInterpreter;
   readonly #sink: EventSink;
@@ -282,6 +286,7 @@ export class HistoryReader {
 
   #interpretEntries(entries: readonly ParsedFileRecord[]): ReadError | undefined {
     for (const entry of entries) {
+      this.observer?.observe(asObjectOrEmpty(entry.value), entry.line);
       const wrong = this.#interpreter.take(entry, this.#emit);
       if (this.#error !== undefined) return this.#error;
       if (wrong === undefined) continue;

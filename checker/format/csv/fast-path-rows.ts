@@ -16,6 +16,7 @@ import { RowCellLocator } from './row-cells.ts';
 import { parseBoolean } from './booleans.ts';
 import { SideColumns } from './side-columns.ts';
 import { statesSuccess } from '../event-type-aliases.ts';
+import type { ObservedEntry } from '../entry-observer.ts';
 
 const ASCII_MINUS = 0x2d;
 const ASCII_ZERO = 0x30;
@@ -131,11 +132,23 @@ export class FastPathRowParser {
     )
       return NEEDS_GENERAL_PARSER;
     if (this.#lacksOutcome(f, recorded, bytes)) return NEEDS_GENERAL_PARSER;
+    const { observer, line } = this.#pipeline.reader;
+    if (observer !== undefined && (type === FAIL || type === INFO)) return NEEDS_GENERAL_PARSER;
     const isTaken =
       this.#columns.start < 0
         ? this.#readEventRow(bytes, f, type)
         : this.#readIntervalRow(bytes, f, type);
-    return isTaken ? next : NEEDS_GENERAL_PARSER;
+    if (!isTaken) return NEEDS_GENERAL_PARSER;
+    observer?.observe(this.#summarizeRow(bytes), line);
+    return next;
+  }
+
+  /** Decodes the cells that an `EntryObserver` needs. */
+  #summarizeRow(bytes: Uint8Array): ObservedEntry {
+    const { process, type, f } = this.#columns;
+    const nameIn = (column: number) =>
+      this.#values.value(this.#lookUpCell(this.#name, column, bytes));
+    return { process: nameIn(process), type: nameIn(type), f: nameIn(f) };
   }
 
   #lacksOutcome({ name }: OperationFunctionTraits, type: number, bytes: Uint8Array): boolean {

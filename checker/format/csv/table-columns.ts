@@ -15,13 +15,14 @@ import type { ScanOptions } from '../json/scan.ts';
  */
 export function openCsvColumns(
   options: ReadOptions,
-  { isShared = false }: ScanOptions,
+  { isShared = false, observer }: ScanOptions,
 ): ColumnReader {
   const { order, nil } = options;
   const completions = completionsOf('csv', options);
   const pairing = new ColumnPairing(isShared, 0, completions);
   const pipeline = openCsvPipeline(options, pairing, isShared);
   const { reader, table, operations } = pipeline;
+  reader.observer = observer;
   // Both are set once the header has been read.
   let canUseFastPath: boolean | undefined;
   let rows: FastPathRowParser | undefined;

@@ -18,6 +18,8 @@ import {
   keywordEnd,
   skipWhitespace,
 } from './edn-value-scanner.ts';
+import type { ObservedEntry } from '../entry-observer.ts';
+import { EVENT_TYPE_NAMES } from '../json/json-fields.ts';
 
 const NEWLINE = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
@@ -28,11 +30,24 @@ const CLOSE_BRACKET = 0x5d;
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 
-const EVENT_TYPE_BYTES = ['invoke', 'ok', 'fail', 'info'].map(encodeUtf8);
+const EVENT_TYPE_BYTES = EVENT_TYPE_NAMES.map(encodeUtf8);
 const [INVOKE, OK, FAIL, INFO] = [0, 1, 2, 3];
 const READ_FUNCTION_BYTES = ['read', 'get'].map(encodeUtf8);
 const FIELD_NAME_BYTES = ['type', 'process', 'f', 'value', 'key', 'time', 'index'].map(encodeUtf8);
 const [TYPE, PROCESS, F, VALUE, KEY, TIME, INDEX] = [0, 1, 2, 3, 4, 5, 6];
+
+/** The fields of one line. `f`, `key` and `value` are value ids. */
+interface ScannedEvent {
+  readonly type: number;
+  readonly process: number;
+  readonly f: number;
+  readonly isRead: boolean;
+  readonly key: number;
+  readonly isNumberKey: boolean;
+  readonly value: number;
+  /** In the unit of the file; NaN if the line has no time. */
+  readonly time: number;
+}
 
 /**
  * Reads Jepsen's `history.edn` into columns. A line with one map of the usual fields is converted from
@@ -52,9 +67,11 @@ export class EdnFastPath {
   readonly #isNumber = new Map<number, boolean>();
   /** The bits of the fields that the general reader has seen. The first time fixes the kind of all times. */
   #knownFields = 0;
+  /** The offset after the last parsed line. */
+  #nextLine = 0;
   readonly #scanner: EdnValueScanner;
 
-  constructor(options: ReadOptions, { isShared = false }: ScanOptions) {
+  constructor(options: ReadOptions, { isShared = false, observer }: ScanOptions) {
     const completions = completionsOf('edn', options);
     this.#pairing = new ColumnPairing(isShared, 0, completions);
     this.#scanner = new EdnValueScanner(this.#pairing.values);
@@ -64,13 +81,13 @@ export class EdnFastPath {
     );
     const entries = new BracketedEntryReader(parseEdnOperation);
     this.#reader = new HistoryReader(entries, this.#operations, this.#pairing);
+    this.#reader.observer = observer;
     const finishing = { completions, order: options.order };
     this.columnReader = new FastPathLineReader(
       this.#reader,
       this.#pairing,
       finishing,
-      (bytes, at) =>
-        this.#parseLine(bytes, at) ? bytes.indexOf(NEWLINE, at) + 1 : NEEDS_GENERAL_PARSER,
+      (bytes, at) => (this.#parseLine(bytes, at) ? this.#nextLine : NEEDS_GENERAL_PARSER),
     );
     this.#isNilKnown = options.nil === 'absent';
     this.#hasInitial = (options.initial ?? null) !== null;
@@ -87,7 +104,7 @@ export class EdnFastPath {
     let seen = 0;
     let type = NEEDS_GENERAL_PARSER;
     let process = 0;
-    let time = pairing.position;
+    let time = Number.NaN;
     let index = Number.NaN;
     let f = NULL_VALUE_ID;
     let isRead = false;
@@ -133,7 +150,7 @@ export class EdnFastPath {
         at = scanner.end;
         if (field === VALUE) value = its;
         else if (field === PROCESS) process = its;
-        else if (field === TIME) time = its * this.#operations.instants.nsPerUnit;
+        else if (field === TIME) time = its;
         else if (field === INDEX) index = its;
       }
       if (continuesToken(bytes, at)) return false;
@@ -160,8 +177,12 @@ export class EdnFastPath {
       return false;
     }
     if ((seen & (1 << TIME)) !== 0) this.#operations.hasTimes = true;
-    if (!this.#addParsedEvent({ type, process, f, isRead, keyNumber, value, time })) return false;
+    const event = { type, process, f, isRead, key, isNumberKey, value, time };
+    if (!this.#addParsedEvent(event, keyNumber)) return false;
+    this.#reader.observer?.observe(this.#summarizeEvent(event), this.#reader.line);
+    this.#reader.skipLine();
     this.#operations.trackEventIndex(index);
+    this.#nextLine = at + 1;
     return true;
   }
 
@@ -176,20 +197,28 @@ export class EdnFastPath {
     return isPlain;
   }
 
-  #addParsedEvent(operation: {
-    readonly type: number;
-    readonly process: number;
-    /** A string id. */
-    readonly f: number;
-    readonly isRead: boolean;
-    readonly keyNumber: number;
-    /** A value id. */
-    readonly value: number;
-    readonly time: number;
-  }): boolean {
-    const { type, process, isRead, keyNumber, value, time } = operation;
+  /** Decodes the fields that an `EntryObserver` needs. */
+  #summarizeEvent(event: ScannedEvent): ObservedEntry {
+    const { values } = this.#pairing;
+    const { process } = event;
+    const type = EVENT_TYPE_NAMES[event.type];
+    const f = values.value(event.f);
+    if (event.type === OK || (event.type === INVOKE && !event.isRead)) return { process, type, f };
+    const time = Number.isNaN(event.time) ? undefined : event.time;
+    const key = event.isNumberKey ? Number(values.value(event.key)) : values.value(event.key);
+    const value = values.value(event.value);
+    return this.#operations.shape.isIndependent
+      ? { process, type, f, time, value: [key, value] }
+      : { process, type, f, time, value, key };
+  }
+
+  #addParsedEvent(event: ScannedEvent, keyNumber: number): boolean {
+    const { type, process, isRead, value } = event;
     const pairing = this.#pairing;
-    const f = pairing.internFunctionName(operation.f);
+    const time = Number.isNaN(event.time)
+      ? pairing.position
+      : event.time * this.#operations.instants.nsPerUnit;
+    const f = pairing.internFunctionName(event.f);
     const isUnknown = type === OK && isRead && value === NULL_VALUE_ID && !this.#isNilKnown;
     let step: PairingResult;
     if (type === INVOKE) {
@@ -210,7 +239,6 @@ export class EdnFastPath {
     if (isUnknown) this.#operations.counts.unknownReads++;
     this.#operations.processes.reserve(process);
     if (type === INFO) this.#operations.processes.markProcessCrashed(process);
-    this.#reader.skipLine();
     return true;
   }
 }

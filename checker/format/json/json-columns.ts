@@ -14,6 +14,10 @@ import {
   EVENT_TYPE_INFO,
   EVENT_TYPE_INVOKE,
   EVENT_TYPE_OK,
+  EVENT_TYPE_NAMES,
+  FIELD_KEY,
+  FIELD_NODE,
+  FIELD_PRESENCE_MASK,
   FIELD_PROCESS,
   FIELD_TIME,
   FIELD_TYPE,
@@ -28,6 +32,7 @@ import { FastPathLineReader } from '../fast-path-lines.ts';
 import { BYTES_PER_OP_ESTIMATE, type ScanOptions } from './scan.ts';
 import { JsonEntryReader } from './wrapper-reader.ts';
 import { CAS_ARGUMENT_FIELDS, PLACEHOLDERS } from '../fields/joiner.ts';
+import type { ObservedEntry } from '../entry-observer.ts';
 
 const REQUIRED_FIELDS_MASK = (FIELD_TYPE | FIELD_PROCESS | FIELD_FUNCTION) & 0xffff;
 
@@ -71,7 +76,7 @@ export class JsonFastPath {
   constructor(
     format: 'json' | 'jsonl',
     options: ReadOptions,
-    { isShared = false, bytesExpected = 0 }: ScanOptions,
+    { isShared = false, bytesExpected = 0, observer }: ScanOptions,
   ) {
     const completions = completionsOf(format, options);
     const expected = bytesExpected / BYTES_PER_OP_ESTIMATE;
@@ -88,6 +93,7 @@ export class JsonFastPath {
     };
     const entries = new JsonEntryReader();
     this.#reader = new HistoryReader(entries, this.#operations, { add }, format === 'jsonl');
+    this.#reader.observer = observer;
     const finishing = { completions, order: options.order };
     this.columnReader = new FastPathLineReader(this.#reader, pairing, finishing, (bytes, at) =>
       this.#tryParseLine(bytes, at),
@@ -109,12 +115,41 @@ export class JsonFastPath {
     const isPlain = (line.names & ~this.#plainNames) === 0;
     if (isPlain && (line.seen & REQUIRED_FIELDS_MASK) !== REQUIRED_FIELDS_MASK)
       return NEEDS_GENERAL_PARSER;
+    const { observer, line: lineNumber } = this.#reader;
+    // The following steps change the scanned fields.
+    const entry = observer && this.#summarizeLine(bytes, isRead === true);
     if (isRead === undefined || !isPlain || !this.#tryResolveFields(line)) {
       this.#wasDeferred = true;
       this.#deferredEvent = undefined;
       return NEEDS_GENERAL_PARSER;
     }
-    return this.#tryAddEvent(isRead, bytes) ? next : NEEDS_GENERAL_PARSER;
+    if (!this.#tryAddEvent(isRead, bytes)) return NEEDS_GENERAL_PARSER;
+    if (entry !== undefined) observer?.observe(entry, lineNumber);
+    return next;
+  }
+
+  /** Decodes the fields that an `EntryObserver` needs, except those with an alias. */
+  #summarizeLine(bytes: Uint8Array, isRead: boolean): ObservedEntry {
+    const line = this.#line;
+    const { values } = this.#pairing;
+    const { type, processName } = line;
+    const names = line.names & ~line.nulls & FIELD_PRESENCE_MASK;
+    const details = isRead && type === EVENT_TYPE_INVOKE ? names : 0;
+    const isUnsuccessful = type === EVENT_TYPE_FAIL || type === EVENT_TYPE_INFO;
+    const process = processName === NULL_VALUE_ID ? line.process : values.value(processName);
+    return {
+      process: names & FIELD_PROCESS ? process : undefined,
+      type: names & FIELD_TYPE ? EVENT_TYPE_NAMES[type] : undefined,
+      f: names & FIELD_FUNCTION ? values.value(line.f) : undefined,
+      value:
+        (isUnsuccessful ? names : details) & FIELD_VALUE ? values.value(line.value) : undefined,
+      time: details & FIELD_TIME ? line.time : undefined,
+      key: details & FIELD_KEY ? values.value(line.key) : undefined,
+      node:
+        details & FIELD_NODE
+          ? values.value(values.ascii(bytes, line.node, line.nodeEnd))
+          : undefined,
+    };
   }
 
   /** Resolves the process, key and time. Returns false if that needs the general reader. */
@@ -247,7 +282,9 @@ export class JsonFastPath {
     const { fields } = this.#others;
     for (let i = 0; i < fields.length; i++) {
       if ((unknown & unknownFieldBit(i)) === 0) continue;
-      const meaning = operations.canonicalFieldName(this.#others.nameAt(i));
+      const name = this.#others.nameAt(i);
+      if (this.#reader.observer?.fields.includes(name) === true) continue;
+      const meaning = operations.canonicalFieldName(name);
       if (meaning !== undefined && !CAS_ARGUMENT_FIELDS.some((field) => field === meaning)) {
         fields[i] = FIELD_CODE_BY_NAME.get(meaning) ?? 0;
         if (fields[i] !== 0) this.#line.forgetLayouts();

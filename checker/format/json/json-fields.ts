@@ -37,6 +37,8 @@ export const FIELD_CODE_BY_NAME: ReadonlyMap<string, number> = new Map([
   ['appliedIndex', FIELD_APPLIED_INDEX],
 ]);
 
+/** The names of the event types, by the following numbers. */
+export const EVENT_TYPE_NAMES: readonly string[] = ['invoke', 'ok', 'fail', 'info'];
 export const EVENT_TYPE_INVOKE = 0;
 export const EVENT_TYPE_OK = 1;
 export const EVENT_TYPE_FAIL = 2;

@@ -20,6 +20,7 @@ import { LINE_BYTES_MAX, parseLine, PartialLine, type LineError } from './jsonl.
 import { unknownFieldBit, UnknownFieldNames } from './unknown-field-names.ts';
 import { findIgnoredSemanticField, isMeaningChangingField } from '../strict-jsonl.ts';
 import { FieldLedger } from '../fields/ledger.ts';
+import type { EntryObserver } from '../entry-observer.ts';
 
 /** A malformed line, or an event that is inconsistent with the earlier events. */
 export type ScanError =
@@ -34,6 +35,8 @@ export interface ScanOptions {
   readonly bytesExpected?: number;
   /** Refuses an event with an unknown field that may change the operation. Default false. */
   readonly refusesAliases?: boolean;
+  /** @internal Only for `openColumns`, which then reads Gong's format like that of other tools. */
+  readonly observer?: EntryObserver | undefined;
 }
 
 /** The result of `HistoryScanner`: a history in columns. */

@@ -2,7 +2,7 @@
 import { usageError } from '../../lib/failure-message.ts';
 import { unlessAborted } from '../../lib/unless-aborted.ts';
 import type { JudgeVerdict, UndecidedReason } from '../../results/verdict.ts';
-import { type Annotations, readAnnotations } from '../eventual/annotations.ts';
+import { AnnotationCollector, type Annotations } from '../eventual/annotations.ts';
 import { type HistoryReadSettings, type LoadedHistory, readHistory } from '../histories/read.ts';
 import { AnalysisBudget, type AnalysisLimits, ReadAbortedError } from '../judge/analysis-budget.ts';
 import type { AnalysisRequest, ModelVerdictResult } from '../judge/analysis.ts';
@@ -96,11 +96,10 @@ export async function judgeHistoryFiles(
   };
   const read = async (): Promise<readonly [LoadedHistory, Annotations]> => {
     await logs.open();
-    const inputs = logs.retainInputs();
-    const merged = await logs.read(settings);
+    const collector = new AnnotationCollector();
+    const merged = await logs.readObserved(settings, collector.createObserver);
     const ordered = logs.guard(() => merged.orderByTime(0));
-    const checkBudget = (): void => allowance.throwIfExhausted();
-    return [ordered, await readAnnotations(inputs, ordered, { reading, checkBudget })];
+    return [ordered, collector.finish(ordered)];
   };
   const [history, annotations] = (await unlessAborted(read(), request.signal)) ?? [];
   if (history === undefined) throw new ReadAbortedError('interrupted');

@@ -1,13 +1,13 @@
 /** The parts of Jepsen's entries that the readers of histories do not keep. */
-import { FORMATS, type Json } from '../../../checker/index.ts';
-import { asArrayOrEmpty, asObjectOrEmpty } from '../../../checker/internal.ts';
-import { FINAL_READS_EVENT_NAME } from '../../results/eventual.ts';
-import type { RewindableHistoryInput } from '../histories/input.ts';
+import type { FormatName, Json } from '../../../checker/index.ts';
 import {
-  type HistoryReadSettings,
-  type LoadedHistory,
-  resolveReadOptions,
-} from '../histories/read.ts';
+  asArrayOrEmpty,
+  asObjectOrEmpty,
+  type EntryObserver,
+  type ObservedEntry,
+} from '../../../checker/internal.ts';
+import { FINAL_READS_EVENT_NAME } from '../../results/eventual.ts';
+import type { LoadedHistory } from '../histories/read.ts';
 import { createLineMapper } from '../judge/choose-model.ts';
 
 export interface Annotation {
@@ -42,141 +42,134 @@ export interface Annotations {
 
 export const NO_ANNOTATIONS: Annotations = { at: () => undefined, failedReads: [], hasFlags: true };
 
-type Entry = ReturnType<typeof asObjectOrEmpty>;
+const ANNOTATION_FIELDS = ['final?', 'seek-to-beginning?', 'rebalance-log'];
 
+/** An invocation, or an entry that has none. */
 interface PlacedEntry {
-  readonly entry: Entry;
+  readonly entry: ObservedEntry;
   readonly ordinal: number;
-  readonly location: string;
+  readonly line: number;
 }
 
-/** Reads the files of a history a second time, unless they cannot have annotations. */
-export async function readAnnotations(
-  inputs: readonly RewindableHistoryInput[],
-  history: LoadedHistory,
-  { reading, checkBudget }: { reading: HistoryReadSettings; checkBudget: () => void },
-): Promise<Annotations> {
-  const { nemesis, failed, columns, fields, events } = history;
-  if (events === 0 || nemesis.some(({ f }) => f === FINAL_READS_EVENT_NAME)) return NO_ANNOTATIONS;
-  const isPlain =
+/** Collects the annotations of a history while its files are read. */
+export class AnnotationCollector {
+  readonly #files = new Map<string, FileAnnotations>();
+  #hasFlags = true;
+
+  /** A second reading of a file replaces the first. */
+  readonly createObserver = (path: string, format: FormatName): EntryObserver => {
+    const file = new FileAnnotations();
+    this.#files.set(path, file);
+    this.#hasFlags &&= format !== 'txt' && format !== 'log';
+    return file;
+  };
+
+  finish(history: LoadedHistory): Annotations {
+    const { nemesis, events, isRearranged = false, fileOf } = history;
+    if (events === 0 || nemesis.some(({ f }) => f === FINAL_READS_EVENT_NAME))
+      return NO_ANNOTATIONS;
+    const hasFlags = this.#hasFlags;
+    const byPath = new Map(
+      [...this.#files].filter(([, file]) => file.hasFinalField || !isPlain(history)),
+    );
+    const files = [...byPath.values()];
+    const first = files.find(({ entries }) => entries > 0);
+    if (first === undefined) return { ...NO_ANNOTATIONS, hasFlags };
+    const failedReads = files.flatMap((file) => file.listFailedReads(history));
+    if (!isRearranged && first.entries === events)
+      return { at: (index) => first.byOrdinal.get(index), failedReads, hasFlags };
+    if (files.some(({ hasSharedLines }) => hasSharedLines))
+      return { ...NO_ANNOTATIONS, failedReads, hasFlags };
+    const lineOf = createLineMapper(history);
+    const at = (index: number): Annotation | undefined =>
+      (fileOf ? byPath.get(fileOf(index)) : first)?.byLine.get(lineOf(index));
+    return { at, failedReads, hasFlags };
+  }
+}
+
+/** Whether a history has no faults, failures, unknown fields, transactions or consumers. */
+function isPlain({ nemesis, failed, fields, columns }: LoadedHistory): boolean {
+  return (
     nemesis.length + failed + (fields?.ignored.length ?? 0) === 0 &&
-    !columns.functions.some((f) => f === 'txn' || f === 'assign' || f === 'subscribe');
-  const collector = new AnnotationCollector(history);
-  let hasFlags = true;
-  for (const input of inputs) {
-    const { format } = resolveReadOptions(input.path, input.head, reading);
-    hasFlags &&= format !== 'txt' && format !== 'log';
-    const reader = FORMATS.get(format)?.entries(reading.mapping);
-    if (reader === undefined || (isPlain && !(await mentions(input, 'final?')))) continue;
-    const decoder = new TextDecoder();
-    for await (const chunk of readChunks(input)) {
-      checkBudget();
-      collector.add(input.path, reader.push(decoder.decode(chunk, { stream: true })).entries);
-    }
-    collector.add(input.path, reader.end().entries);
-  }
-  return { ...collector.finish(inputs[0]?.path ?? ''), hasFlags };
+    !columns.functions.some((f) => f === 'txn' || f === 'assign' || f === 'subscribe')
+  );
 }
 
-async function* readChunks(input: RewindableHistoryInput): AsyncGenerator<Uint8Array> {
-  await using source = await input.source();
-  for (let chunk = await source.next(); chunk.length > 0; chunk = await source.next()) yield chunk;
-}
-
-async function mentions(input: RewindableHistoryInput, word: string): Promise<boolean> {
-  let text = Buffer.alloc(0);
-  for await (const chunk of readChunks(input)) {
-    text = Buffer.concat([text.subarray(-word.length), chunk]);
-    if (text.includes(word)) return true;
-  }
-  return false;
-}
-
-class AnnotationCollector {
-  readonly #history: LoadedHistory;
+class FileAnnotations implements EntryObserver {
+  readonly fields = ANNOTATION_FIELDS;
+  readonly byOrdinal = new Map<number, Annotation>();
+  readonly byLine = new Map<number, Annotation>();
+  entries = 0;
+  hasSharedLines = false;
+  hasFinalField = false;
   /** The pending invocation of each process. */
-  readonly #pending = new Map<string, PlacedEntry>();
-  readonly #byOrdinal = new Map<number, Annotation>();
-  readonly #byLocation = new Map<string, Annotation>();
-  readonly #failedReads: FailedRead[] = [];
-  #entries = 0;
-  #lastLocation = '';
-  #hasSharedLines = false;
+  readonly #pending = new Map<Json, PlacedEntry | undefined>();
+  readonly #failedReads: PlacedEntry[] = [];
+  #lastLine = 0;
 
-  constructor(history: LoadedHistory) {
-    this.#history = history;
-  }
-
-  add(path: string, records: readonly { readonly value: Json; readonly line: number }[]): void {
-    for (const { value, line } of records) {
-      const entry = asObjectOrEmpty(value);
-      const placed = { entry, ordinal: this.#entries++, location: `${path}:${line}` };
-      this.#hasSharedLines ||= placed.location === this.#lastLocation;
-      this.#lastLocation = placed.location;
-      const { process = null, type, f } = entry;
-      const name = `${path} ${JSON.stringify(process)}`;
-      const isInvocation = type === 'invoke' && process !== 'nemesis';
-      const invocation = isInvocation ? placed : (this.#pending.get(name) ?? placed);
-      if (isInvocation) this.#pending.set(name, placed);
-      else this.#pending.delete(name);
-      this.#annotate(invocation, describeEntry(entry));
-      if (type === 'fail' && f === 'read') this.#addFailedRead(invocation);
-    }
-  }
-
-  finish(firstPath: string): Omit<Annotations, 'hasFlags'> {
-    const { isRearranged = false, events, fileOf = () => firstPath } = this.#history;
-    const lineOf = createLineMapper(this.#history);
-    const isInOrder = !isRearranged && this.#entries === events;
-    const byLocation = this.#hasSharedLines ? undefined : this.#byLocation;
-    return {
-      at: (index) =>
-        isInOrder
-          ? this.#byOrdinal.get(index)
-          : byLocation?.get(`${fileOf(index)}:${lineOf(index)}`),
-      failedReads: this.#failedReads,
+  observe(entry: ObservedEntry, line: number): void {
+    const { process = null, type, f } = entry;
+    const ordinal = this.entries++;
+    this.hasSharedLines ||= line === this.#lastLine;
+    this.hasFinalField ||= entry['final?'] !== undefined;
+    this.#lastLine = line;
+    const name = typeof process === 'object' ? JSON.stringify(process) : process;
+    const isInvocation = type === 'invoke' && process !== 'nemesis';
+    const invocation = (isInvocation ? undefined : this.#pending.get(name)) ?? {
+      entry,
+      ordinal,
+      line,
     };
+    this.#pending.set(name, isInvocation ? invocation : undefined);
+    if (type === 'fail' && f === 'read') this.#failedReads.push(invocation);
+    const more = describeEntry(entry);
+    if (more === undefined) return;
+    const annotation = { ...this.byOrdinal.get(invocation.ordinal), ...more };
+    this.byOrdinal.set(invocation.ordinal, annotation);
+    this.byLine.set(invocation.line, annotation);
   }
 
-  #annotate({ ordinal, location }: PlacedEntry, more: Annotation): void {
-    if (Object.keys(more).length === 0) return;
-    const annotation = { ...this.#byOrdinal.get(ordinal), ...more };
-    this.#byOrdinal.set(ordinal, annotation);
-    this.#byLocation.set(location, annotation);
-  }
-
-  #addFailedRead({ entry, ordinal }: PlacedEntry): void {
-    const { clock, shape, columns } = this.#history;
-    const { process, node, time, value } = entry;
-    // The number of a renamed process would not match that of its successful reads.
-    if (typeof process !== 'number' || columns.processNames !== undefined) return;
-    const key = shape?.isIndependent === true ? asArrayOrEmpty(value)[0] : entry['key'];
-    this.#failedReads.push({
-      process,
-      node: typeof node === 'string' ? node : undefined,
-      key: key === undefined || key === null ? undefined : formatKey(key),
-      invokeTime: clock ? Number(time ?? NaN) * clock.nsPerUnit - Number(clock.zeroNs) : NaN,
-      isFinal: this.#byOrdinal.get(ordinal)?.isFinal === true,
+  listFailedReads({ clock, shape, columns }: LoadedHistory): readonly FailedRead[] {
+    return this.#failedReads.flatMap(({ entry, ordinal }) => {
+      const { process, node, time, value } = entry;
+      // The number of a renamed process would not match that of its successful reads.
+      if (typeof process !== 'number' || columns.processNames !== undefined) return [];
+      const key = shape?.isIndependent === true ? asArrayOrEmpty(value)[0] : entry['key'];
+      return {
+        process,
+        node: typeof node === 'string' ? node : undefined,
+        key: key === undefined || key === null ? undefined : formatKey(key),
+        invokeTime: clock ? Number(time ?? NaN) * clock.nsPerUnit - Number(clock.zeroNs) : NaN,
+        isFinal: this.byOrdinal.get(ordinal)?.isFinal === true,
+      };
     });
   }
 }
 
-function describeEntry(entry: Entry): Annotation {
-  const { process, type, f, value = null, error = null, exception = null } = entry;
-  if (process === 'nemesis') return (error ?? exception) === null ? {} : { hasThrown: true };
-  const rebalancedKeys = asArrayOrEmpty(entry['rebalance-log']).flatMap((event) =>
+function describeEntry(entry: ObservedEntry): Annotation | undefined {
+  const { process, type, f } = entry;
+  if (process === 'nemesis')
+    return (entry['error'] ?? entry['exception'] ?? null) === null
+      ? undefined
+      : { hasThrown: true };
+  const isFinal = entry['final?'] === true;
+  const seeksToStart = entry['seek-to-beginning?'] === true;
+  const isPartial =
+    (type === 'fail' || type === 'info') && (f === 'txn' || f === 'send' || f === 'poll');
+  const rebalances = entry['rebalance-log'];
+  if (!isFinal && !seeksToStart && !isPartial && rebalances === undefined) return undefined;
+  const rebalancedKeys = asArrayOrEmpty(rebalances).flatMap((event) =>
     asArrayOrEmpty(asObjectOrEmpty(event)['keys']).map(formatKey),
   );
-  const hasSteps = f === 'txn' || f === 'send' || f === 'poll';
   return {
-    ...(entry['final?'] === true && { isFinal: true }),
-    ...(entry['seek-to-beginning?'] === true && { seeksToStart: true }),
+    ...(isFinal && { isFinal }),
+    ...(seeksToStart && { seeksToStart }),
     ...(rebalancedKeys.length > 0 && { rebalancedKeys }),
-    ...(hasSteps && (type === 'fail' || type === 'info') && { partialResult: value }),
+    ...(isPartial && { partialResult: entry['value'] ?? null }),
   };
 }
 
 /** Jepsen's keys are integers, and Maelstrom's are strings. */
 export function formatKey(key: Json): string {
-  return typeof key === 'string' ? key : JSON.stringify(key);
+  return typeof key === 'object' ? JSON.stringify(key) : String(key);
 }

@@ -12,7 +12,11 @@ import {
   type ReadColumns,
   type ReadOptions,
 } from '../../../checker/linearizability.ts';
-import { canUseStrictReader, isStrictJsonl } from '../../../checker/internal.ts';
+import {
+  canUseStrictReader,
+  type EntryObserver,
+  isStrictJsonl,
+} from '../../../checker/internal.ts';
 import { UserError } from '../../lib/user-error.ts';
 import {
   type ByteSource,
@@ -67,6 +71,8 @@ export interface ReadHistoryOptions {
   readonly signal?: AbortSignal | undefined;
   /** Wraps the synchronous work after the last chunk, for example to make it interruptible. */
   readonly guard?: (<T>(work: () => T) => T) | undefined;
+  /** Called whenever the reading of a file starts. */
+  readonly createObserver?: ((path: string, format: FormatName) => EntryObserver) | undefined;
   /** Called after each chunk with the bytes read so far and the total size, if known. */
   readonly onRead?:
     | ((read: { readonly position: number; readonly size: number | undefined }) => void)
@@ -99,7 +105,8 @@ export async function readHistory(
       reading,
     );
     const bytesExpected = source.isCompressed ? 0 : (source.size ?? 0);
-    const reader = openColumns(format, chosen, { isShared: true, bytesExpected });
+    const observer = options.createObserver?.(path, format);
+    const reader = openColumns(format, chosen, { isShared: true, bytesExpected, observer });
     for (; chunk.length > 0; chunk = await source.next()) {
       if (signal?.aborted === true) break;
       const error = reader.push(chunk);

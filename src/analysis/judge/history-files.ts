@@ -67,10 +67,16 @@ export class HistoryFiles implements AsyncDisposable {
     }
   }
 
-  /** Returns the open inputs for a second pass. Must precede the first, so that pipes are buffered. */
-  retainInputs(): readonly RewindableHistoryInput[] {
-    for (const input of this.#inputs) input.isRetained = true;
-    return this.#inputs;
+  /** Like `read`, but passes the entries to observers. It must be the first reading. */
+  async readObserved(
+    reading: HistoryReadSettings,
+    createObserver: ReadHistoryOptions['createObserver'],
+  ): Promise<MergedHistory> {
+    // One log may show that another one needs other options, so their pipes are buffered.
+    for (const input of this.#inputs) input.isRetained = this.#inputs.length > 1;
+    const { readLogs } = await import('../histories/merged.ts');
+    const options = { reading, onRead: this.#onRead, guard: this.guard, createObserver };
+    return readLogs(this.#inputs, this.#isByTime, options);
   }
 
   get mayHaveTransactions(): boolean {
