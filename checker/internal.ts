@@ -38,7 +38,7 @@ export { NULL_VALUE_ID } from './history/values.ts';
 export { strictMultiRegister } from './models/multi-register.ts';
 export { ABSENT_KEY_RESULT } from './models/register.ts';
 export { followsInSession, withProcessPerSession } from './sessions.ts';
-export { canonicalJson, asArrayOrEmpty, asObjectOrEmpty } from './history/json.ts';
+export { canonicalJson, asArrayOrEmpty, asObjectOrEmpty, sameJson } from './history/json.ts';
 export type { ConversionError } from './transactions/from-columns.ts';
 export { copyAsJson } from './history/non-json.ts';
 export { createObjectNamer } from './models/object-names.ts';

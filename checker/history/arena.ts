@@ -8,10 +8,9 @@ export interface ArenaSnapshot {
   readonly table: Int32Array;
 }
 
-/** The layout of an entry's header: its number, its size and kind, and its hash. */
+/** The layout of an entry's header: its number, and then its size and kind. */
 const HEADER_SIZE_OFFSET = 1;
-const HEADER_HASH_OFFSET = 2;
-const ENTRY_HEADER_WORDS = 3;
+const ENTRY_HEADER_WORDS = 2;
 
 /** The size (in words or bytes) and the kind share one word. */
 const ENTRY_KIND_COUNT = 8;
@@ -35,7 +34,10 @@ export class SequenceInterner {
   #used = 0;
   /** The offset of each of this arena's own entries. */
   #starts: Int32Array;
-  /** The hash table (entry offset plus 1, or 0): a power of two in size, at most half full. */
+  /**
+   * The hash table: a power of two in size, at most three quarters full. A slot has two words: the
+   * entry's offset plus 1, or 0, and its hash, so that a collision does not load the entry.
+   */
   #table: Int32Array;
 
   /** @param isShared - whether snapshots share memory with other threads instead of being copied */
@@ -190,15 +192,14 @@ export class SequenceInterner {
 
   /** Returns the next slot after `slot` (-1 to start) with this hash and size, or -1. */
   #nextMatchingSlot(hash: number, size: number, slot: number): number {
-    const mask = this.#table.length - 1;
-    const all = this.#words;
-    for (let at = slot < 0 ? hash & mask : (slot + 1) & mask; ; at = (at + 1) & mask) {
-      const start = (this.#table[at] as number) - 1;
+    const table = this.#table;
+    const mask = table.length - 2;
+    for (let at = slot < 0 ? hash & mask : (slot + 2) & mask; ; at = (at + 2) & mask) {
+      const start = (table[at] as number) - 1;
       if (start < 0) return -1;
       // The owning thread added this entry after the snapshot, so it is not visible here.
       if (start >= this.#used) continue;
-      if (all[start + HEADER_HASH_OFFSET] === hash && all[start + HEADER_SIZE_OFFSET] === size)
-        return at;
+      if (table[at + 1] === hash && this.#words[start + HEADER_SIZE_OFFSET] === size) return at;
     }
   }
 
@@ -217,23 +218,26 @@ export class SequenceInterner {
     this.#starts[own] = start;
     this.#words[start] = own;
     this.#words[start + HEADER_SIZE_OFFSET] = length * ENTRY_KIND_COUNT + kind;
-    this.#words[start + HEADER_HASH_OFFSET] = hash;
-    if (2 * this.#count > this.#table.length) this.#rehash();
-    else this.#insertIntoHashTable(start);
+    if (8 * this.#count > 3 * this.#table.length) this.#rehash();
+    this.#insertIntoHashTable(start, hash);
     return start + ENTRY_HEADER_WORDS;
   }
 
   #rehash(): void {
-    this.#table = allocateWords(2 * this.#table.length, this.#isShared);
-    for (let own = 0; own < this.#count; own++)
-      this.#insertIntoHashTable(this.#starts[own] as number);
+    const old = this.#table;
+    this.#table = allocateWords(2 * old.length, this.#isShared);
+    for (let at = 0; at < old.length; at += 2) {
+      if (old[at] !== 0) this.#insertIntoHashTable((old[at] as number) - 1, old[at + 1] as number);
+    }
   }
 
-  #insertIntoHashTable(start: number): void {
-    const mask = this.#table.length - 1;
-    let at = (this.#words[start + HEADER_HASH_OFFSET] as number) & mask;
-    while (this.#table[at] !== 0) at = (at + 1) & mask;
-    this.#table[at] = start + 1;
+  #insertIntoHashTable(start: number, hash: number): void {
+    const table = this.#table;
+    const mask = table.length - 2;
+    let at = hash & mask;
+    while (table[at] !== 0) at = (at + 2) & mask;
+    table[at] = start + 1;
+    table[at + 1] = hash;
   }
 
   #entrySize(index: number): number {

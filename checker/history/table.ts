@@ -237,7 +237,10 @@ export class Table {
 
   /** Returns all rows as new Operation objects. */
   operations(): Operation[] {
-    return Array.from({ length: this.size }, (_, row) => this.operation(row));
+    const cursor = new Cursor(this.columns);
+    const operations: Operation[] = [];
+    for (let row = 0; row < this.size; row++) operations.push(cursor.at(row).copy());
+    return operations;
   }
 
   /**

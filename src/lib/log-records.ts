@@ -10,14 +10,22 @@ export function isOffset(value: unknown): value is number {
 }
 
 export function isOffsetMap(value: unknown): value is Readonly<Record<string, number>> {
-  return isMessageBody(value) && Object.values(value).every(isOffset);
+  return isMapOf(value, isOffset);
 }
 
 export function isPollResult(value: unknown): value is PollResult {
-  const isRecord = (pair: unknown): boolean =>
-    Array.isArray(pair) && pair.length === 2 && isOffset(pair[0]);
+  return isMapOf(value, isRecordList);
+}
+
+function isRecordList(pairs: unknown): boolean {
   return (
-    isMessageBody(value) &&
-    Object.values(value).every((pairs) => Array.isArray(pairs) && pairs.every(isRecord))
+    Array.isArray(pairs) &&
+    pairs.every((pair) => Array.isArray(pair) && pair.length === 2 && isOffset(pair[0]))
   );
+}
+
+function isMapOf(value: unknown, isMember: (member: unknown) => boolean): boolean {
+  if (!isMessageBody(value)) return false;
+  for (const name in value) if (!isMember(value[name])) return false;
+  return true;
 }

@@ -57,7 +57,7 @@ export function checkEventualHistory(
   const { describesReads = false, checkBudget = () => {} } = options;
   const operations = listOperations(loaded.columns);
   const failed = listOperations(loaded.columns.refused);
-  const all = [...operations, ...failed];
+  const all = operations.concat(failed);
   const rules = model === 'kafka' && all.some(isJepsenLogOperation) ? jepsenLog : RULES[model];
   requireValidOperations(all, rules, loaded, options);
   const recorded = { operations, failed, annotations };
@@ -120,12 +120,13 @@ function explainUnmeasuredNodes(
   finalReads: readonly Operation[],
   { isRead }: EventualRules,
 ): string | undefined {
-  const final = new Set(finalReads);
-  const early = operations.filter((one) => isRead(one) && one.outcome === 'ok' && !final.has(one));
-  const unread = [...nodes.difference(new Set(early.map(readerOf)))];
-  return unread.length === 0 || finalReads.length === 0
-    ? undefined
-    : `${listSome(unread)} served no read before the wait`;
+  if (finalReads.length === 0) return undefined;
+  const [final, unread] = [new Set(finalReads), new Set(nodes)];
+  for (const one of operations) {
+    if (isRead(one) && one.outcome === 'ok' && !final.has(one)) unread.delete(readerOf(one));
+    if (unread.size === 0) return undefined;
+  }
+  return `${listSome([...unread])} served no read before the wait`;
 }
 
 function toReportedOperation(one: Operation, line: number, isFailed: boolean): DiagnosedOperation {

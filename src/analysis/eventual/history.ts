@@ -54,11 +54,16 @@ export function toEventualHistory(
   isUpdate: (operation: Operation) => boolean,
   waitNs: number,
 ): EventualHistory {
-  const all = [...recorded.operations, ...recorded.failed];
+  const nodes = new Set<string>();
+  let lastUpdateNs = -Infinity;
+  for (const operation of recorded.operations.concat(recorded.failed)) {
+    if (operation.node !== undefined) nodes.add(operation.node);
+    if (isUpdate(operation)) lastUpdateNs = Math.max(lastUpdateNs, endNsOf(operation));
+  }
   const hasTimes = columns.linesForTimes === undefined;
   const marker = nemesis.findLast(({ f }) => f === FINAL_READS_EVENT_NAME);
   const { unhealed, lastEventNs, lastChangeNs } = traceFaults(nemesis, recorded.annotations);
-  const quietNs = Math.max(lastEventNs, findLastEndNs(all.filter(isUpdate)));
+  const quietNs = Math.max(lastEventNs, lastUpdateNs);
   const isHealed = unhealed === undefined;
   const named = Array.isArray(marker?.value) ? marker.value.map(String) : undefined;
   const whyNoFinalReads = !isHealed
@@ -70,19 +75,15 @@ export function toEventualHistory(
     ...recorded,
     waitedNs: marker?.time ?? (hasTimes && isHealed ? quietNs + waitNs : Infinity),
     healedNs: isHealed ? lastChangeNs : Infinity,
-    nodes: new Set(named ?? all.flatMap(({ node }) => node ?? [])),
+    nodes: new Set(named ?? nodes),
     isMarked: marker !== undefined,
     whyNoFinalReads,
     hasTimes,
   };
 }
 
-function findLastEndNs(operations: readonly Operation[]): number {
-  return operations.reduce(
-    (latest, { invokeTime, returnTime }) =>
-      Math.max(latest, returnTime === Infinity ? invokeTime : returnTime),
-    -Infinity,
-  );
+function endNsOf({ invokeTime, returnTime }: Operation): number {
+  return returnTime === Infinity ? invokeTime : returnTime;
 }
 
 /** A read of any outcome. `isFinal` is the claim of the test that recorded it. */
@@ -94,7 +95,7 @@ export function findFinalPhase(
   updates: readonly Operation[],
   attempts: readonly ReadAttempt[],
 ): FinalPhase {
-  const quietNs = Math.max(healedNs, findLastEndNs(updates));
+  const quietNs = updates.reduce((latest, one) => Math.max(latest, endNsOf(one)), healedNs);
   const startNs = attempts
     .filter(({ isFinal, invokeTime }) => isFinal && invokeTime > quietNs)
     .reduce((earliest, { invokeTime }) => Math.min(earliest, invokeTime), waitedNs);
@@ -107,9 +108,9 @@ export function findFinalPhase(
 
 export function toReadAttempt(operation: Operation, { at }: Annotations): ReadAttempt {
   const { id, process, node, invokeTime } = operation;
-  const { isFinal, seeksToStart } = at(id) ?? {};
+  const flags = at(id);
   // Jepsen's consumers seek to the beginning only for their final polls.
-  return { process, node, invokeTime, isFinal: isFinal ?? seeksToStart ?? false };
+  return { process, node, invokeTime, isFinal: flags?.isFinal ?? flags?.seeksToStart ?? false };
 }
 
 /** Explains why these successful final reads of one object do not cover every node. */

@@ -7,7 +7,12 @@ import { Consumer } from './consumer.ts';
 import { findFinalPhase, readerOf, toReadAttempt } from './history.ts';
 import { hasStep, listPollResults, type LogStep, parseSteps } from './jepsen-steps.ts';
 import { checkLogs, createKeyHistory, type KeyHistory } from './log.ts';
-import type { CheckContext, CheckOutcome, EventualRules } from './rules.ts';
+import {
+  type CheckContext,
+  type CheckOutcome,
+  type EventualRules,
+  OPERATIONS_PER_BUDGET_CHECK,
+} from './rules.ts';
 import { checkUncommittedReads, findCommitted, type Transaction } from './transactions.ts';
 
 const STEP_FUNCTIONS = ['send', 'poll', 'txn'];
@@ -48,8 +53,8 @@ function check(context: CheckContext): CheckOutcome {
   const failed = new Set(history.failed);
   const all = [...operations, ...failed]
     .toSorted((a, b) => a.id - b.id)
-    .map((operation): Transaction => {
-      checkBudget();
+    .map((operation, i): Transaction => {
+      if (i % OPERATIONS_PER_BUDGET_CHECK === 0) checkBudget();
       const outcome = failed.has(operation) ? 'fail' : operation.outcome;
       return { operation, outcome, steps: listSteps(operation, annotations.at(operation.id)) };
     });
@@ -60,15 +65,16 @@ function check(context: CheckContext): CheckOutcome {
   const consumers = new Map<number, Consumer>();
   const createConsumer = (): Consumer => new Consumer((key, poll) => findKey(key).polls.push(poll));
   const polls: Operation[] = [];
-  for (const transaction of all) {
-    checkBudget();
+  for (const [i, transaction] of all.entries()) {
+    if (i % OPERATIONS_PER_BUDGET_CHECK === 0) checkBudget();
     const { operation, outcome, steps } = transaction;
     for (const step of steps) {
       if (step.type !== 'send') continue;
       const isStored =
         outcome === 'ok' || (committed.has(transaction) && step.offset !== undefined);
-      const result = isStored ? { outcome: 'ok' as const } : { outcome, offset: undefined };
-      findKey(step.key).sends.push({ operation, ...step, ...result });
+      const { key, message } = step;
+      const offset = isStored ? step.offset : undefined;
+      findKey(key).sends.push({ operation, message, offset, outcome: isStored ? 'ok' : outcome });
     }
     const consumer = getOrCreate(consumers, operation.process, createConsumer);
     if (replay(transaction, consumer, context)) polls.push(operation);

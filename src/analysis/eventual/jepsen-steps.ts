@@ -1,9 +1,8 @@
 /** The values of `send`, `poll` and `txn` in the Kafka tests of Jepsen and Maelstrom. */
 import type { Json } from '../../../checker/index.ts';
-import { asArrayOrEmpty } from '../../../checker/internal.ts';
+import { asArrayOrEmpty, sameJson } from '../../../checker/internal.ts';
 import { isOffset, isPollResult, type PollResult } from '../../lib/log-records.ts';
 import { formatKey } from './annotations.ts';
-import { identify } from './rules.ts';
 
 export type LogStep =
   | {
@@ -31,9 +30,10 @@ export function listPollResults(steps: readonly LogStep[]): readonly PollResult[
  */
 export function parseSteps(invoked: Json, completed: Json): readonly LogStep[] | undefined {
   if (!Array.isArray(invoked) || !Array.isArray(completed)) return undefined;
-  const [requests, results] = [asArrayOrEmpty(invoked), asArrayOrEmpty(completed)];
-  const steps = requests.flatMap((step, i) => parseStep(step, results[i] ?? null) ?? []);
-  return steps.length === requests.length && steps.length === results.length ? steps : undefined;
+  if (invoked.length !== completed.length) return undefined;
+  const results = asArrayOrEmpty(completed);
+  const steps = asArrayOrEmpty(invoked).map((step, i) => parseStep(step, results[i] ?? null));
+  return steps.every((step) => step !== undefined) ? steps : undefined;
 }
 
 function parseStep(invoked: Json, completed: Json): LogStep | undefined {
@@ -46,8 +46,7 @@ function parseStep(invoked: Json, completed: Json): LogStep | undefined {
   }
   if (type !== 'send' || key === null || message === undefined) return undefined;
   if (formatKey(key) !== formatKey(second)) return undefined;
-  if (identify(third) === identify(message))
-    return { type, key: formatKey(key), message, offset: undefined };
+  if (sameJson(third, message)) return { type, key: formatKey(key), message, offset: undefined };
   const [offset, sent, ...more] = asArrayOrEmpty(third);
   if (sent === undefined || more.length > 0 || (offset !== null && !isOffset(offset)))
     return undefined;

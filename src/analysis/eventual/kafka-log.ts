@@ -2,9 +2,14 @@
 import type { Operation } from '../../../checker/index.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import { isOffset, isOffsetMap, isPollResult, type PollResult } from '../../lib/log-records.ts';
-import { findFinalPhase, toReadAttempt } from './history.ts';
+import { findFinalPhase, type ReadAttempt, toReadAttempt } from './history.ts';
 import { checkLogs, createKeyHistory, type KeyHistory } from './log.ts';
-import type { CheckContext, CheckOutcome, EventualRules } from './rules.ts';
+import {
+  type CheckContext,
+  type CheckOutcome,
+  type EventualRules,
+  OPERATIONS_PER_BUDGET_CHECK,
+} from './rules.ts';
 
 const isSend = ({ f }: Operation): boolean => f === 'send';
 const isPoll = ({ f }: Operation): boolean => f === 'poll';
@@ -32,23 +37,38 @@ function check(context: CheckContext): CheckOutcome {
     const offset = outcome === 'ok' ? Number(output) : undefined;
     getOrCreate(keys, key, createKeyHistory).sends.push({ operation, message, offset, outcome });
   };
-  const sends = operations.filter(isSend);
-  for (const send of sends) addSend(send, send.outcome);
-  const polls = operations.filter(({ f, outcome }) => f === 'poll' && outcome === 'ok');
-  for (const operation of polls) {
-    checkBudget();
-    const offsets = new Map(Object.entries(operation.input as Record<string, number>));
-    const result = new Map(Object.entries(operation.output as PollResult));
-    const isEmpty = result.values().every(({ length }) => length === 0);
-    for (const key of new Set([...offsets.keys(), ...result.keys()])) {
-      const poll = { operation, from: offsets.get(key), records: result.get(key) ?? [], isEmpty };
-      getOrCreate(keys, key, createKeyHistory).polls.push(poll);
+  const [sends, polls, attempts]: [Operation[], Operation[], ReadAttempt[]] = [[], [], []];
+  const addAttempt = (poll: Operation): void =>
+    void attempts.push(toReadAttempt(poll, annotations));
+  for (const operation of operations) {
+    if (isSend(operation)) {
+      sends.push(operation);
+      addSend(operation, operation.outcome);
+    } else if (isPoll(operation)) {
+      addAttempt(operation);
+      if (operation.outcome === 'ok') polls.push(operation);
     }
   }
+  polls.forEach((poll, i) => {
+    if (i % OPERATIONS_PER_BUDGET_CHECK === 0) checkBudget();
+    addPoll(keys, poll);
+  });
   for (const send of failed.filter(isSend)) addSend(send, 'fail');
-  const attempts = [...operations, ...failed]
-    .filter(isPoll)
-    .map((poll) => toReadAttempt(poll, annotations));
+  for (const poll of failed.filter(isPoll)) addAttempt(poll);
   const phase = findFinalPhase(history, sends, attempts);
   return checkLogs({ keys, polls, phase, retired: new Set() }, context);
+}
+
+/** Adds a poll to each key that it requested or returned. */
+function addPoll(keys: Map<string, KeyHistory>, operation: Operation): void {
+  const offsets = operation.input as Readonly<Record<string, number>>;
+  const result = operation.output as PollResult;
+  let isEmpty = true;
+  for (const key in result) isEmpty &&= result[key]?.length === 0;
+  const add = (key: string, from: number | undefined): void => {
+    const records = (Object.hasOwn(result, key) && result[key]) || [];
+    getOrCreate(keys, key, createKeyHistory).polls.push({ operation, from, records, isEmpty });
+  };
+  for (const key in offsets) add(key, offsets[key]);
+  for (const key in result) if (!Object.hasOwn(offsets, key)) add(key, undefined);
 }

@@ -7,6 +7,7 @@ import { plural } from '../../lib/text.ts';
 import { type EventualAnomalyName, type Evidence, formatValue } from './anomalies.ts';
 import { explainMissingReads, type FinalPhase, listSome, readerOf } from './history.ts';
 import { type CheckContext, type CheckOutcome, identify, type ValueIdentity } from './rules.ts';
+import type { OrderedRead } from './delays.ts';
 
 export interface KeySend {
   readonly operation: Operation;
@@ -58,8 +59,8 @@ interface LogRecord {
 
 interface Message {
   readonly value: Json;
-  /** The first send that did not fail, and the number of such sends. */
-  send: Operation | undefined;
+  /** The invocation of the first send that did not fail, and the number of such sends. */
+  sendPosition: number;
   sends: number;
   failedSend: Operation | undefined;
   firstRecord: LogRecord | undefined;
@@ -105,9 +106,16 @@ export function checkLogs(logs: LogHistory, context: CheckContext): CheckOutcome
   };
 }
 
+/** Whether the offsets of a poll do not count up from its position. */
+function hasJump({ from = 0, records }: KeyPoll): boolean {
+  return records.some((record, i) => record[0] !== from + i);
+}
+
 class KeyLog {
   readonly #key: string;
   readonly #acknowledged: readonly KeySend[];
+  /** The message of each acknowledged send. */
+  readonly #acknowledgedMessages: Message[] = [];
   readonly #polls: readonly KeyPoll[];
   readonly #finalPolls: readonly KeyPoll[];
   readonly #context: CheckContext;
@@ -117,6 +125,8 @@ class KeyLog {
   /** Ordered by offset. */
   readonly #records: readonly LogRecord[];
   readonly #offsets: readonly number[];
+  /** The first successful poll of each message that had no earlier send. */
+  readonly #unsent = new Map<Message, Operation>();
   readonly #progress = new Map<string, FinalProgress>();
   /** The readers whose final polls must show that a message is missing. */
   readonly #readers: readonly string[];
@@ -135,8 +145,10 @@ class KeyLog {
     );
     this.#context = context;
     for (const send of sends) this.#addSend(send);
-    for (const { operation, message, offset } of this.#acknowledged)
-      if (offset !== undefined) this.#addRecord(offset, message, operation);
+    this.#acknowledged.forEach(({ operation, offset }, i) => {
+      if (offset !== undefined)
+        this.#addRecord(offset, this.#acknowledgedMessages[i] as Message, operation);
+    });
     for (const poll of polls) this.#addPoll(poll);
     this.#records = [...this.#recordsByPlace.values()].toSorted((a, b) => a.offset - b.offset);
     this.#offsets = this.#records.map(({ offset }) => offset);
@@ -161,7 +173,7 @@ class KeyLog {
   #findMessage(value: Json): Message {
     return getOrCreate(this.#messages, identify(value), () => ({
       value,
-      send: undefined,
+      sendPosition: 0,
       sends: 0,
       failedSend: undefined,
       firstRecord: undefined,
@@ -173,13 +185,22 @@ class KeyLog {
   #addSend({ operation, message: value, outcome }: KeySend): void {
     const message = this.#findMessage(value);
     if (outcome === 'fail') message.failedSend ??= operation;
-    else [message.send, message.sends] = [message.send ?? operation, message.sends + 1];
+    else if (message.sends++ === 0) message.sendPosition = operation.invoke;
+    if (outcome === 'ok') this.#acknowledgedMessages.push(message);
   }
 
   #addPoll({ operation, records }: KeyPoll): void {
-    for (const [offset, value] of records) {
-      const record = this.#addRecord(offset, value, operation);
-      if (operation.outcome === 'ok') [record.isPolled, record.message.isPolled] = [true, true];
+    for (const { 0: offset, 1: value } of records) {
+      // Most polls repeat a known record, which saves the search for its message.
+      let record = this.#recordsByPlace.get(offset);
+      if (record?.message.value === value)
+        record.knownNs = Math.min(record.knownNs, operation.returnTime);
+      else record = this.#addRecord(offset, this.#findMessage(value), operation);
+      if (operation.outcome !== 'ok') continue;
+      const { message } = record;
+      record.isPolled = message.isPolled = true;
+      const isSent = message.sends > 0 && message.sendPosition < operation.return;
+      if (!isSent && !this.#unsent.has(message)) this.#unsent.set(message, operation);
     }
   }
 
@@ -187,13 +208,13 @@ class KeyLog {
     const start = (): FinalProgress => ({ highestOffset: -Infinity, last: poll });
     const progress = getOrCreate(this.#progress, readerOf(poll.operation), start);
     progress.last = poll;
-    for (const [offset] of poll.records)
+    for (const { 0: offset } of poll.records)
       progress.highestOffset = Math.max(progress.highestOffset, offset);
   }
 
   /** Offsets and sent messages must correspond one to one. */
-  #addRecord(offset: number, value: Json, proof: Operation): LogRecord {
-    const message = this.#findMessage(value);
+  #addRecord(offset: number, message: Message, proof: Operation): LogRecord {
+    const { value } = message;
     const rival = this.#recordsByPlace.get(offset);
     const isConflict = rival !== undefined && rival.message !== message;
     const place = isConflict ? `${offset} ${identify(value)}` : offset;
@@ -222,20 +243,12 @@ class KeyLog {
 
   /** Every polled message needs an earlier send that did not fail. */
   checkOrigins(): void {
-    const reported = new Set<Message>();
-    for (const { operation: poll, records } of this.#polls) {
-      if (poll.outcome !== 'ok') continue;
-      for (const [, value] of records) {
-        const message = this.#findMessage(value);
-        const { send, failedSend } = message;
-        if ((send?.invoke ?? Infinity) < poll.return || reported.has(message)) continue;
-        reported.add(message);
-        const ending = failedSend ? 'whose send had failed' : 'which no client had sent';
-        this.#report(failedSend ? 'failed-update' : 'unsent-value', () => ({
-          sentence: `a poll returned ${formatValue(value)}, ${ending}`,
-          operations: [failedSend, poll],
-        }));
-      }
+    for (const [{ value, failedSend }, poll] of this.#unsent) {
+      const ending = failedSend ? 'whose send had failed' : 'which no client had sent';
+      this.#report(failedSend ? 'failed-update' : 'unsent-value', () => ({
+        sentence: `a poll returned ${formatValue(value)}, ${ending}`,
+        operations: [failedSend, poll],
+      }));
     }
   }
 
@@ -256,7 +269,9 @@ class KeyLog {
 
   /** A poll from 0 may start anywhere, because a node may discard the committed messages. */
   checkPollOrder(): void {
-    for (const { operation, from = 0, previous: earlierPoll, records } of this.#polls) {
+    for (const { operation, from = 0, previous: earlierPoll, records } of this.#polls.filter(
+      hasJump,
+    )) {
       for (const [i, [offset]] of records.entries()) {
         if (i === 0 && from === 0) continue;
         const previous = records[i - 1]?.[0] ?? from - 1;
@@ -286,7 +301,9 @@ class KeyLog {
    * @returns the number of messages that no poll returned, but that are not proven missing
    */
   checkDelivery(haveAllServed: boolean): number {
-    const unpolled = this.#acknowledged.filter((send) => !this.#isDelivered(send));
+    const unpolled = this.#acknowledged.filter(
+      (send, i) => !this.#isDelivered(send, this.#acknowledgedMessages[i] as Message),
+    );
     if (unpolled.length === 0 || !haveAllServed) return unpolled.length;
     const reachOf = (progress: FinalProgress | undefined): number =>
       progress?.last.isEmpty === true ? Infinity : (progress?.highestOffset ?? -Infinity);
@@ -316,10 +333,10 @@ class KeyLog {
   }
 
   /** If clients sent one value several times, only the offsets distinguish the messages. */
-  #isDelivered({ operation, message: value, offset }: KeySend): boolean {
-    const { sends, isPolled } = this.#findMessage(value);
+  #isDelivered({ operation, offset }: KeySend, message: Message): boolean {
+    const { sends, isPolled } = message;
     if (sends === 1 || offset === undefined) return isPolled;
-    return this.#addRecord(offset, value, operation).isPolled;
+    return this.#addRecord(offset, message, operation).isPolled;
   }
 
   /** Returns the readers whose final polls did not reach the last acknowledged message. */
@@ -333,13 +350,12 @@ class KeyLog {
   measureLag(): void {
     const known = this.#records.filter(({ knownNs }) => knownNs < Infinity);
     const offsets = known.map(({ offset }) => offset);
-    const reads = this.#polls
-      .filter(({ operation }) => operation.outcome === 'ok')
-      .filter(({ isEmpty, from, records }) => (isEmpty ? from !== undefined : records.length > 0))
-      .map(({ operation: read, from = 0, isEmpty }) => {
-        const dueFrom = countValuesBelow(offsets, from);
-        return { read, dueFrom, missedFrom: isEmpty ? dueFrom : offsets.length };
-      });
+    const reads: OrderedRead[] = [];
+    for (const { operation: read, from, records, isEmpty } of this.#polls) {
+      if (read.outcome !== 'ok' || (isEmpty ? from === undefined : records.length === 0)) continue;
+      const dueFrom = countValuesBelow(offsets, from ?? 0);
+      reads.push({ read, dueFrom, missedFrom: isEmpty ? dueFrom : offsets.length });
+    }
     this.#context.delays.recordOrderedReads(
       known.map(({ knownNs }) => knownNs),
       reads,

@@ -55,6 +55,9 @@ export interface ObjectHistory {
   readonly finalNs: number;
 }
 
+/** Reading the clock costs as much as a simple step, so loops over operations do it this rarely. */
+export const OPERATIONS_PER_BUDGET_CHECK = 64;
+
 export type ValueIdentity = number | string;
 
 export function identify(value: Json): ValueIdentity {
