@@ -41,7 +41,8 @@ export type { ScanOptions, ScanResult } from './linearizability.ts';
 export type { Anomaly, Step as CycleStep } from './transactions/anomaly.ts';
 export { checkTransactions, includesIsolation, judgeIsolation } from './api/transactions.ts';
 export type { TransactionOptions, TransactionVerdict } from './transactions/check.ts';
-export type { TransactionHistory, TransactionError } from './transactions/history.ts';
+export type { HistoryWithVersionArray as TransactionHistory } from './transactions/versions.ts';
+export type { TransactionError } from './transactions/history.ts';
 export {
   DEFAULT_LEVELS as ISOLATION_LEVELS,
   LEVELS as ALL_ISOLATION_LEVELS,
@@ -50,7 +51,7 @@ export {
 export { TransactionReader } from './transactions/reader.ts';
 export type { ReportedAnomaly, ReportedEdge } from './transactions/assess.ts';
 export type { IsolationOptions, IsolationResult } from './transactions/result.ts';
-export { transactionsOf } from './transactions/from-columns.ts';
+export { transactionsOf } from './api/transactions.ts';
 export { verifyCycle } from './transactions/verify-cycle.ts';
 
 // Everything else is exported only for compatibility and for Gong's own commands.

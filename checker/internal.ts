@@ -39,7 +39,7 @@ export { strictMultiRegister } from './models/multi-register.ts';
 export { ABSENT_KEY_RESULT } from './models/register.ts';
 export { followsInSession, withProcessPerSession } from './sessions.ts';
 export { canonicalJson, asArrayOrEmpty, asObjectOrEmpty, sameJson } from './history/json.ts';
-export type { ConversionError } from './transactions/from-columns.ts';
+export { type ConversionError, convertColumns } from './transactions/from-columns.ts';
 export { copyAsJson } from './history/non-json.ts';
 export { createObjectNamer } from './models/object-names.ts';
 export { toStrictModel } from './models/strict-model.ts';

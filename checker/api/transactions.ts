@@ -14,6 +14,9 @@ import {
 import { measureSessionCoverage } from '../transactions/session-coverage.ts';
 import { ANOMALY_NAMES } from '../transactions/tolerance/kinds.ts';
 import type { RepeatedValueError } from '../transactions/writes.ts';
+import type { DecodableTransactionHistory } from '../transactions/builder.ts';
+import { type ConversionError, convertColumns } from '../transactions/from-columns.ts';
+import { type HistoryWithVersionArray, withVersionArray } from '../transactions/versions.ts';
 
 /**
  * Checks transactions on lists or on registers against one isolation level, and explains the
@@ -53,6 +56,14 @@ export function checkTransactions(
   )
     requireSessions(history, options.wanted, verdict.levels);
   return verdict;
+}
+
+/** Converts a history that `openColumns` has read, in any format, to transactions. */
+export function transactionsOf(
+  read: Parameters<typeof convertColumns>[0],
+): (Omit<DecodableTransactionHistory, 'versions'> & HistoryWithVersionArray) | ConversionError {
+  const history = convertColumns(read);
+  return 'message' in history ? history : withVersionArray(history);
 }
 
 /** Returns true if `level` equals or includes `weaker`. Throws a TypeError for an unknown level. */

@@ -23,14 +23,14 @@ type PlumeLine = readonly [
 
 /** Parses one line. Returns undefined if it is blank. @throws EntryError */
 export function parsePlumeLine(line: string): PlumeLine | undefined {
-  if (line.trim() === '') return undefined;
-  const [, verb, ...fields] = LINE_PATTERN.exec(line) ?? [];
-  if (verb !== 'r' && verb !== 'w') {
+  const match = LINE_PATTERN.exec(line);
+  if (match === null) {
+    if (line.trim() === '') return undefined;
     const expected = 'r(KEY,VALUE,SESSION,TRANSACTION) or w(…) with four integers';
     throw new EntryError(`${formatValue(line)} is not an operation, expected ${expected}`, 0);
   }
-  const [key = 0, value = 0, session = 0, transaction = 0] = fields.map(parseInteger);
-  return [verb, key, value, session, transaction];
+  const field = (group: number): Integer => parseInteger(match[group] as string);
+  return [match[1] === 'r' ? 'r' : 'w', field(2), field(3), field(4), field(5)];
 }
 
 function parseInteger(text: string): Integer {
@@ -65,8 +65,7 @@ export class PlumeInterpreter implements EntryInterpreter {
   readonly #processes = new Map<Integer, number>();
   readonly #transactions: Transaction[] = [];
   /** The committed transactions, by session and number. */
-  readonly #committed = new Map<string, Transaction>();
-  readonly #sessionsWithCommits = new Set<Integer>();
+  readonly #committed = new Map<Integer, Map<Integer, Transaction>>();
   #hasInitialReads = false;
 
   get remarks(): readonly string[] {
@@ -90,9 +89,9 @@ export class PlumeInterpreter implements EntryInterpreter {
       if (verb === 'w' && !isInitial) start('fail').steps.push([verb, key, value]);
       return undefined;
     }
-    const id = `${session} ${number}`;
-    const known = this.#committed.get(id);
-    const isLateSetup = known === undefined && isSetup && this.#sessionsWithCommits.has(session);
+    const ofSession = this.#committed.get(session) ?? new Map<Integer, Transaction>();
+    const known = ofSession.get(number);
+    const isLateSetup = known === undefined && isSetup && ofSession.size > 0;
     if (isLateSetup || (known !== undefined && known.isSetup !== isSetup)) {
       return (
         `transaction ${number} writes 0, which is the initial value of every key; only the first ` +
@@ -100,8 +99,7 @@ export class PlumeInterpreter implements EntryInterpreter {
       );
     }
     const transaction = known ?? start('ok');
-    this.#committed.set(id, transaction);
-    this.#sessionsWithCommits.add(session);
+    if (known === undefined) this.#committed.set(session, ofSession.set(number, transaction));
     this.#hasInitialReads ||= verb === 'r' && isInitial;
     transaction.steps.push([verb, key, isInitial ? null : value]);
     return undefined;

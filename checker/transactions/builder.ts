@@ -16,7 +16,8 @@ import {
   type MicroOpBuffer,
   MICRO_OP_W_INDEX,
 } from './step-buffer.ts';
-import { VersionStore } from './versions.ts';
+import { GrowableInt32Array } from './growable-array.ts';
+import { RegisterVersionStore, VersionStore } from './versions.ts';
 
 /** A transaction history that can also decode its original keys and values. */
 export interface DecodableTransactionHistory extends TransactionHistory {
@@ -26,6 +27,8 @@ export interface DecodableTransactionHistory extends TransactionHistory {
   /** Whether a write is spelled `w` or `append`, as in Elle. Knossos spells it `write`. */
   readonly hasElleWrites: boolean;
 }
+
+const RECENT_KEY_SLOTS = 1 << 12;
 
 /** Builds a columnar transaction history for both readers, so that they agree on its meaning. */
 export class TransactionHistoryBuilder {
@@ -44,8 +47,11 @@ export class TransactionHistoryBuilder {
   };
   readonly #appended: number[] = [];
   readonly #versions = new VersionStore();
+  readonly #registerVersions = new RegisterVersionStore();
   /** Maps the value id of each key to its key number. */
   readonly #keys = new Map<number, number>();
+  /** A direct-mapped cache of `#keys`: pairs of an id and its number plus 1. */
+  readonly #recentKeys = new Int32Array(2 * RECENT_KEY_SLOTS);
   #hasElleWrites = false;
   /** Undefined until an operation reveals whether the keys are registers or lists. */
   hasRegisters: boolean | undefined;
@@ -124,7 +130,9 @@ export class TransactionHistoryBuilder {
       detail: columns.detail.view(),
       key: columns.key.view(),
       appended: this.#appended,
-      versions: this.#versions.all,
+      ...(this.hasRegisters === true
+        ? this.#registerVersions.finish()
+        : { versions: this.#versions.all }),
       keys: keys.length,
       nameOfKey: (key) => formatValue(keyAt(key)),
       nameOfValue: (value) => formatValue(values.value(value)),
@@ -153,20 +161,31 @@ export class TransactionHistoryBuilder {
       version.push(this.#versions.internListVersion(key, elements, value, length));
       detail.push(length);
     } else if (value === NULL_VALUE_ID) {
-      version.push(this.#versions.internListVersion(key, elements, 0, 0));
+      version.push(this.#internNil(key));
       detail.push(0);
     } else if ((this.hasRegisters ??= true)) {
-      version.push(this.#versions.addUnsharedVersion(key, [value]));
+      version.push(this.#registerVersions.add(key, value));
       detail.push(1);
     } else return `a read returned ${formatValue(this.#values.value(value))}, expected a list`;
     return undefined;
   }
 
+  /** While the kind of the keys is unknown, both stores get the version, under the same number. */
+  #internNil(key: number): number {
+    if (this.hasRegisters === true) return this.#registerVersions.internNil(key);
+    if (this.hasRegisters === undefined) this.#registerVersions.internNil(key);
+    return this.#versions.internListVersion(key, [], 0, 0);
+  }
+
   #internKey(id: number): number {
-    const known = this.#keys.get(id);
-    if (known !== undefined) return known;
-    this.#keys.set(id, this.#keys.size);
-    return this.#keys.size - 1;
+    const recent = this.#recentKeys;
+    const slot = 2 * (id & (RECENT_KEY_SLOTS - 1));
+    if (recent[slot] !== id || recent[slot + 1] === 0) {
+      const number = this.#keys.get(id) ?? this.#keys.set(id, this.#keys.size).size - 1;
+      recent[slot] = id;
+      recent[slot + 1] = number + 1;
+    }
+    return (recent[slot + 1] as number) - 1;
   }
 }
 
@@ -177,27 +196,4 @@ function formatValue(value: Json): string {
   if (value === null) return 'nil';
   const isBare = typeof value === 'string' && !/^(?:-?\d|["[{]|(?:true|false|nil|)$)/.test(value);
   return isBare ? value : canonicalJson(value);
-}
-
-class GrowableInt32Array {
-  #cells = new Int32Array(1 << 10);
-  length = 0;
-
-  push(value: number): void {
-    if (this.length === this.#cells.length) {
-      const grown = new Int32Array(4 * this.length);
-      grown.set(this.#cells);
-      this.#cells = grown;
-    }
-    this.#cells[this.length++] = value;
-  }
-
-  set(row: number, value: number): void {
-    this.#cells[row] = value;
-  }
-
-  /** Returns the values without copying. A later `push` may detach the view. */
-  view(): Int32Array {
-    return this.#cells.subarray(0, this.length);
-  }
 }

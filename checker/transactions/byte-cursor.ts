@@ -1,10 +1,19 @@
 import { NULL_VALUE_ID, type Values } from '../history/values.ts';
+import { EdnValueScanner } from '../format/edn/edn-value-scanner.ts';
+import { JsonValueScanner } from '../format/json/json-value-scanner.ts';
+import { UNSCANNED_VALUE_ID, type ValueScanner } from '../format/value-scanner.ts';
 
-/** The result for a token that the cursor does not support. No value id is this large. */
-export const UNSUPPORTED_TOKEN_ID = 0x7fff_ffff;
+const RETURN = 0x0d;
+const SPACE = 0x20;
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const MINUS = 0x2d;
+const ZERO = 0x30;
+const COLON = 0x3a;
+const BACKSLASH = 0x5c;
+const CLOSE_LIST = 0x5d;
+const OPEN_MAP = 0x7b;
 
-const [RETURN, SPACE, QUOTE, COMMA, MINUS, ZERO] = [0x0d, 0x20, 0x22, 0x2c, 0x2d, 0x30];
-const [COLON, BACKSLASH, CLOSE_LIST] = [0x3a, 0x5c, 0x5d];
 /** A double represents every integer with this many digits exactly. */
 const SAFE_INTEGER_DIGITS_MAX = 15;
 const TIME_DIGITS_MAX = 19;
@@ -29,12 +38,14 @@ export class ByteCursor {
   rest = 0;
   readonly #values: Values;
   readonly #isEdn: boolean;
+  readonly #objects: ValueScanner;
   readonly #literals: readonly Uint8Array[];
   readonly #literalIds: readonly number[];
 
   constructor(values: Values, isEdn: boolean) {
     this.#values = values;
     this.#isEdn = isEdn;
+    this.#objects = new (isEdn ? EdnValueScanner : JsonValueScanner)(values);
     const encoder = new TextEncoder();
     this.#literals = [isEdn ? 'nil' : 'null', 'true', 'false'].map((token) =>
       encoder.encode(token),
@@ -94,7 +105,7 @@ export class ByteCursor {
     if (this.bytes[this.at] === RETURN) this.at++;
   }
 
-  /** Reads a scalar value. Returns its id, or UNSUPPORTED_TOKEN_ID. */
+  /** Reads a scalar value. Returns its id, or UNSCANNED_VALUE_ID. */
   readScalar(): number {
     const { bytes, at: start } = this;
     const first = bytes[start] as number;
@@ -102,27 +113,35 @@ export class ByteCursor {
     let at = start + 1;
     if (first === QUOTE) {
       for (let byte = bytes[at] as number; byte !== QUOTE; byte = bytes[++at] as number) {
-        if (byte < SPACE || byte > 0x7e || byte === BACKSLASH) return UNSUPPORTED_TOKEN_ID;
+        if (byte < SPACE || byte > 0x7e || byte === BACKSLASH) return UNSCANNED_VALUE_ID;
       }
       this.at = at + 1;
       return this.#values.ascii(bytes, start + 1, at);
     }
     if (first !== COLON || !this.#isEdn) {
       const literal = this.consumeOneOf(this.#literals);
-      return literal < 0 ? UNSUPPORTED_TOKEN_ID : (this.#literalIds[literal] as number);
+      return literal < 0 ? UNSCANNED_VALUE_ID : (this.#literalIds[literal] as number);
     }
     while (KEYWORD_BYTE_TABLE[bytes[at] as number] === 1) at++;
     if (at === start + 1 || TOKEN_DELIMITER_TABLE[bytes[at] as number] === 0)
-      return UNSUPPORTED_TOKEN_ID;
+      return UNSCANNED_VALUE_ID;
     this.at = at;
     return this.#values.ascii(bytes, start + 1, at);
   }
 
+  /** Like `readScalar`, but also reads an object, which a register or a list holds as one value. */
+  readElement(): number {
+    if (this.bytes[this.at] !== OPEN_MAP) return this.readScalar();
+    const id = this.#objects.scan(this.bytes, this.at);
+    if (id !== UNSCANNED_VALUE_ID) this.at = this.#objects.end;
+    return id;
+  }
+
   /**
-   * Reads the scalars of an opened list into `ids`, and consumes the closing bracket. Returns the
-   * index after the last scalar, or -1.
+   * Reads the elements of an opened list into `ids`, and consumes the closing bracket. Returns the
+   * index after the last element, or -1.
    */
-  readScalarList(ids: number[], offset: number): number {
+  readElements(ids: number[], offset: number): number {
     const { bytes } = this;
     const separator = this.#isEdn ? SPACE : COMMA;
     let count = offset;
@@ -141,8 +160,8 @@ export class ByteCursor {
     }
     this.at = this.#offsetAfterSpaces(begin);
     do {
-      const id = this.readScalar();
-      if (id === UNSUPPORTED_TOKEN_ID) return -1;
+      const id = this.readElement();
+      if (id === UNSCANNED_VALUE_ID) return -1;
       ids[count++] = id;
       if (this.consumeClosingBracket(CLOSE_LIST)) return count;
     } while (this.consumeSeparator());
@@ -154,14 +173,21 @@ export class ByteCursor {
     const { bytes, at: start } = this;
     const end = this.#digitsEnd(start, TIME_DIGITS_MAX);
     if (end < 0) return false;
-    let [billions, rest] = [0, 0];
+    let billions = 0;
+    let rest = 0;
     let at = start;
     for (; at < end - 9; at++) billions = billions * 10 + (bytes[at] as number) - ZERO;
-    for (; at < end; at++) rest = rest * 10 + (bytes[at] as number) - ZERO;
+    for (; at < end; at++) rest = (Math.imul(rest, 10) + (bytes[at] as number) - ZERO) | 0;
     this.billions = billions;
     this.rest = rest;
     this.at = end;
     return true;
+  }
+
+  skipLongInteger(): boolean {
+    const end = this.#digitsEnd(this.at, TIME_DIGITS_MAX);
+    if (end >= 0) this.at = end;
+    return end >= 0;
   }
 
   #readInteger(): number {
@@ -169,7 +195,7 @@ export class ByteCursor {
     const isNegative = bytes[this.at] === MINUS;
     const start = isNegative ? this.at + 1 : this.at;
     const end = this.#digitsEnd(start, SAFE_INTEGER_DIGITS_MAX);
-    if (end < 0) return UNSUPPORTED_TOKEN_ID;
+    if (end < 0) return UNSCANNED_VALUE_ID;
     let number = 0;
     for (let at = start; at < end; at++) number = number * 10 + (bytes[at] as number) - ZERO;
     this.at = end;

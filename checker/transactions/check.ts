@@ -83,7 +83,7 @@ export function* checkTransactionsInSlices(
     .filter((level) => levels[level] === undefined)
     .map((level) => [level, findings.unknownReason(level)] as const);
   const counts = [0, 0, 0];
-  for (const outcome of history.outcome) counts[outcome] = (counts[outcome] ?? 0) + 1;
+  history.outcome.forEach((outcome) => (counts[outcome] as number)++);
   const [committed = 0, crashed = 0, aborted = 0] = counts;
   return {
     levels: levels as TransactionVerdict['levels'],

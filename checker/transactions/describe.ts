@@ -51,12 +51,12 @@ export function formatWrittenOrReadValue(history: TransactionHistory, row: numbe
 
 /** Formats the result of a read: a list, a register value, or `?` if it is unknown. */
 export function describeRead(history: TransactionHistory, row: number): string {
-  const { detail, hasRegisters = false, version, versions } = history;
-  const values = versions[version[row] as number]?.values;
-  if (values === undefined) return '?';
+  const { detail, hasRegisters = false } = history;
+  const version = history.version[row] as number;
+  if (version < 0) return '?';
   return hasRegisters
     ? formatWrittenOrReadValue(history, row)
-    : describeList(history, values, detail[row]);
+    : describeList(history, history.versions.at(version)?.values ?? [], detail[row]);
 }
 
 export function describeList(

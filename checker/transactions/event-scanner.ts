@@ -2,18 +2,20 @@ import { FieldNameResolver, findSemanticField } from '../format/field-names.ts';
 import type { Json } from '../history/history.ts';
 import { asObjectOrEmpty, type JsonObject } from '../history/json.ts';
 import { NULL_VALUE_ID, type Values } from '../history/values.ts';
-import { ByteCursor, UNSUPPORTED_TOKEN_ID } from './byte-cursor.ts';
+import { ByteCursor } from './byte-cursor.ts';
 import { isRead, SCALAR_LENGTH_MARKER, MicroOpBuffer, MICRO_OP_NAMES } from './step-buffer.ts';
 import { isSessionName } from '../format/fields/aliases.ts';
 import { FieldLedger } from '../format/fields/ledger.ts';
 import { guessFieldRole } from '../format/fields/roles.ts';
-import { FIELD_CODE_BY_NAME } from '../format/json/json-fields.ts';
+import { EVENT_TYPE_NAMES, FIELD_CODE_BY_NAME } from '../format/json/json-fields.ts';
+import { LineLayouts, type VariableValue } from '../format/json/line-layouts.ts';
+import { UNSCANNED_VALUE_ID } from '../format/value-scanner.ts';
+import { describeStepSyntax, scanShortSteps, type StepSyntax } from './short-steps.ts';
 
 /** Indexes into `EVENT_TYPE_NAMES`. */
 export const EVENT_TYPE_INVOKE = 0;
 export const EVENT_TYPE_OK = 1;
 export const EVENT_TYPE_INFO = 3;
-const EVENT_TYPE_NAMES = ['invoke', 'ok', 'fail', 'info'];
 
 const EVENT_FIELD_NAMES = ['type', 'process', 'f', 'value', 'time', 'applied'];
 const [TYPE, PROCESS, F, VALUE, TIME, APPLIED] = [0, 1, 2, 3, 4, 5];
@@ -59,12 +61,16 @@ export class EventScanner {
   readonly #fields: Uint8Array[];
   /** The field order of the previous line, which most lines repeat. */
   readonly #order = new Int32Array(EVENT_FIELDS_MAX + 1);
+  readonly #layouts = new LineLayouts();
+  readonly #syntax: StepSyntax;
+  #view: DataView = new DataView(new ArrayBuffer(0));
 
   constructor(values: Values, isEdn: boolean) {
     const cursor = new ByteCursor(values, isEdn);
     this.#values = values;
     this.#cursor = cursor;
     this.#isEdn = isEdn;
+    this.#syntax = describeStepSyntax(isEdn);
     this.#types = EVENT_TYPE_NAMES.map((name) => cursor.encodeToken(name));
     this.#verbs = MICRO_OP_NAMES.map((name) => cursor.encodeToken(name));
     this.#fields = EVENT_FIELD_NAMES.map((name) => cursor.encodeToken(name));
@@ -75,7 +81,38 @@ export class EventScanner {
   /** Scans a newline-terminated line. Returns the start of the next, or -1 if it needs a parser. */
   scanLine(bytes: Uint8Array, start: number): number {
     const cursor = this.#cursor;
-    cursor.bytes = bytes;
+    if (cursor.bytes !== bytes) {
+      cursor.bytes = bytes;
+      this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    }
+    let next = this.#scanKnownLayout(start);
+    if (next < 0) next = this.#scanAnyLayout(start);
+    return this.#mayDenySuccess && this.type === EVENT_TYPE_OK ? -1 : next;
+  }
+
+  #scanKnownLayout(start: number): number {
+    const cursor = this.#cursor;
+    const { length } = cursor.bytes;
+    cursor.at = start;
+    this.#resetEventFields();
+    for (let step = this.#layouts.first; step !== undefined;) {
+      if (!step.isAt(this.#view, cursor.at, length)) {
+        step = step.alternative;
+        continue;
+      }
+      cursor.at += step.length;
+      if (step.constants !== undefined) {
+        this.type = step.constants.type;
+        return cursor.at;
+      }
+      step = this.#scanField(step.field) ? step.next : undefined;
+    }
+    return -1;
+  }
+
+  #scanAnyLayout(start: number): number {
+    const cursor = this.#cursor;
+    const variables: VariableValue[] | undefined = this.#layouts.isLearning ? [] : undefined;
     cursor.at = start;
     if (this.#isEdn) cursor.skipPrefix(JEPSEN_OP_TAG_BYTES);
     if (!cursor.consumeOpeningBracket(OPEN_MAP)) return -1;
@@ -89,14 +126,22 @@ export class EventScanner {
       if (field < 0 || (seen & (1 << field)) !== 0 || !cursor.consumeColon()) return -1;
       this.#order[i] = field;
       seen |= 1 << field;
+      const begin = cursor.at;
       if (!this.#scanField(field)) return -1;
+      if (field !== TYPE && field !== F)
+        variables?.push({ begin, end: cursor.at, field, unknownName: -1 });
       if (cursor.consumeClosingBracket(CLOSE_MAP)) break;
       if (!cursor.consumeSeparator()) return -1;
     }
     if ((seen & ~this.#accounted) !== 0) return -1;
-    if (this.#mayDenySuccess && this.type === EVENT_TYPE_OK) return -1;
     cursor.skipLineEnd();
-    return this.type >= 0 && bytes[cursor.at] === NEWLINE ? cursor.at + 1 : -1;
+    if (this.type < 0 || cursor.bytes[cursor.at] !== NEWLINE) return -1;
+    const end = cursor.at + 1;
+    if (variables !== undefined) {
+      const constants = { seen, names: seen, type: this.type, f: NULL_VALUE_ID };
+      this.#layouts.learn(cursor.bytes, { start, end }, variables, constants);
+    }
+    return end;
   }
 
   /** Returns false if the event needs the general reader. */
@@ -141,9 +186,9 @@ export class EventScanner {
 
   #scanIgnoredField(field: number): boolean {
     const skippable = this.#skippable[field];
-    if (skippable === undefined && this.#cursor.readLongInteger()) return true;
+    if (skippable === undefined && this.#cursor.skipLongInteger()) return true;
     const id = this.#cursor.readScalar();
-    if (id === UNSUPPORTED_TOKEN_ID) return false;
+    if (id === UNSCANNED_VALUE_ID) return false;
     if (skippable === undefined || skippable.has(id)) return true;
     if (this.ledger.canSkipValue(this.#names[field] ?? '', this.#values.value(id), true))
       skippable.add(id);
@@ -194,7 +239,7 @@ export class EventScanner {
         return this.type >= 0;
       case PROCESS:
         this.process = cursor.readScalar();
-        return this.process !== UNSUPPORTED_TOKEN_ID;
+        return this.process !== UNSCANNED_VALUE_ID;
       case F:
         return cursor.consumeToken(this.#txn);
       case VALUE:
@@ -221,23 +266,31 @@ export class EventScanner {
     const { steps } = this;
     if (cursor.consumeClosingBracket(CLOSE_LIST)) return true;
     do {
-      const verb = cursor.consumeOpeningBracket(OPEN_LIST) ? cursor.consumeOneOf(this.#verbs) : -1;
-      if (verb < 0 || !cursor.consumeSeparator()) return false;
-      const key = cursor.readScalar();
-      if (key === UNSUPPORTED_TOKEN_ID || !cursor.consumeSeparator()) return false;
-      if (isRead(verb) && cursor.consumeOpeningBracket(OPEN_LIST)) {
-        const offset = steps.elementsUsed;
-        steps.elementsUsed = cursor.readScalarList(steps.elements, offset);
-        if (steps.elementsUsed < 0) return false;
-        steps.add(verb, key, offset, steps.elementsUsed - offset);
-      } else {
-        const value = cursor.readScalar();
-        if (value === UNSUPPORTED_TOKEN_ID) return false;
-        steps.add(verb, key, value, SCALAR_LENGTH_MARKER);
-      }
-      if (!cursor.consumeClosingBracket(CLOSE_LIST)) return false;
+      const end = scanShortSteps(cursor.bytes, this.#view, cursor.at, this.#syntax, steps);
+      if (end > cursor.at) cursor.at = end;
+      else if (!this.#scanMicroOperation()) return false;
       if (cursor.consumeClosingBracket(CLOSE_LIST)) return true;
     } while (cursor.consumeSeparator());
     return false;
+  }
+
+  #scanMicroOperation(): boolean {
+    const cursor = this.#cursor;
+    const { steps } = this;
+    const verb = cursor.consumeOpeningBracket(OPEN_LIST) ? cursor.consumeOneOf(this.#verbs) : -1;
+    if (verb < 0 || !cursor.consumeSeparator()) return false;
+    const key = cursor.readScalar();
+    if (key === UNSCANNED_VALUE_ID || !cursor.consumeSeparator()) return false;
+    if (isRead(verb) && cursor.consumeOpeningBracket(OPEN_LIST)) {
+      const offset = steps.elementsUsed;
+      steps.elementsUsed = cursor.readElements(steps.elements, offset);
+      if (steps.elementsUsed < 0) return false;
+      steps.add(verb, key, offset, steps.elementsUsed - offset);
+    } else {
+      const value = cursor.readElement();
+      if (value === UNSCANNED_VALUE_ID) return false;
+      steps.add(verb, key, value, SCALAR_LENGTH_MARKER);
+    }
+    return cursor.consumeClosingBracket(CLOSE_LIST);
   }
 }

@@ -23,7 +23,7 @@ export interface ConversionError extends TransactionError {
 }
 
 /** Converts a history that `openColumns` has read, in any format, to transactions. */
-export function transactionsOf(
+export function convertColumns(
   read: Pick<ReadColumns, 'columns' | 'lines' | 'shape' | 'fields'> & {
     /** For merged logs: returns the file of the event at a position. */
     readonly fileOf?: (position: number) => string;

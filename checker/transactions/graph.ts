@@ -1,5 +1,6 @@
 import { type DependencyEdges, READ_WRITE } from './edges.ts';
 import type { WorkMeter, Task } from './task.ts';
+import { accumulate } from './packed-lists.ts';
 
 /** A directed graph in compressed sparse row form. */
 export interface Graph {
@@ -61,12 +62,25 @@ export function* reverseGraph(
   { size, begin, to, kind, shift }: Graph,
   meter: WorkMeter,
 ): Task<Graph> {
-  const from = new Int32Array(to.length);
-  yield* meter.forEach(size, 2, (node) => {
-    const end = begin[node + 1] as number;
-    for (let edge = begin[node] as number; edge < end; edge++) from[edge] = node;
+  const next = new Int32Array(size + 2);
+  yield* meter.forEachRange(to.length, 1, (first, end) => {
+    for (let edge = first; edge < end; edge++) (next[(to[edge] as number) + 2] as number)++;
   });
-  return { ...(yield* buildCsrGraph(size, { from: to, to: from, kind }, meter)), shift };
+  accumulate(next);
+  yield* meter.chargeInSlices(size, 2);
+  const [from, kinds] = [new Int32Array(to.length), new Uint8Array(to.length)];
+  let lastNode = 0;
+  yield* meter.forEachRange(to.length, 1, (first, end) => {
+    let node = lastNode;
+    for (let edge = first; edge < end; edge++) {
+      while (begin[node + 1] === edge) node++;
+      const at = (next[(to[edge] as number) + 1] as number)++;
+      from[at] = node;
+      kinds[at] = kind[edge] as number;
+    }
+    lastNode = node;
+  });
+  return { size, begin: next.subarray(0, size + 1), to: from, kind: kinds, shift };
 }
 
 /** @param kinds - a bit mask of the edge kinds to include. Defaults to all. */
@@ -78,23 +92,21 @@ function* buildCsrGraph(
 ): Task<Graph> {
   const { from, to: targets, kind: types } = edges;
   const begin = new Int32Array(size + 2);
-  yield* meter.forEach(from.length, 1, (i) => {
-    if (kinds !== undefined && ((types[i] as number) & kinds) === 0) return;
-    const at = (from[i] as number) + 2;
-    begin[at] = (begin[at] as number) + 1;
+  yield* meter.forEachRange(from.length, 1, (first, end) => {
+    for (let i = first; i < end; i++)
+      if (kinds === undefined || ((types[i] as number) & kinds) !== 0)
+        (begin[(from[i] as number) + 2] as number)++;
   });
-  for (let i = 2; i < begin.length; i++) {
-    begin[i] = (begin[i] as number) + (begin[i - 1] as number);
-  }
+  accumulate(begin);
   const to = new Int32Array(begin[size + 1] as number);
   const kind = new Uint8Array(to.length);
-  yield* meter.forEach(from.length, 1, (i) => {
-    if (kinds !== undefined && ((types[i] as number) & kinds) === 0) return;
-    const at = (from[i] as number) + 1;
-    const edgeIndex = begin[at] as number;
-    begin[at] = edgeIndex + 1;
-    to[edgeIndex] = targets[i] as number;
-    kind[edgeIndex] = types[i] as number;
+  yield* meter.forEachRange(from.length, 1, (first, end) => {
+    for (let i = first; i < end; i++) {
+      if (kinds !== undefined && ((types[i] as number) & kinds) === 0) continue;
+      const edge = (begin[(from[i] as number) + 1] as number)++;
+      to[edge] = targets[i] as number;
+      kind[edge] = types[i] as number;
+    }
   });
   return { size, begin: begin.subarray(0, size + 1), to, kind, shift: 0 };
 }
@@ -103,51 +115,75 @@ function* buildCsrGraph(
  * Numbers the strongly connected components (Tarjan 1972, without recursion). Every edge leads to a
  * component with the same or a lower number.
  */
-export function* findStrongComponents(
-  { size, begin, to }: Graph,
-  meter: WorkMeter,
-): Task<Int32Array> {
-  const component = new Int32Array(size).fill(-1);
-  /** Each node's lowlink: its visit number, from 1, then the earliest node that it reaches. */
-  const low = new Int32Array(size);
-  const next = begin.slice(0, size);
-  const path = new Int32Array(size);
-  const open = new Int32Array(size);
-  const visited = new Int32Array(size);
-  let [opened, visits, components, root, depth] = [0, 0, 0, 0, -1];
-  const enter = (node: number): void => {
-    visited[node] = low[node] = ++visits;
-    open[opened++] = node;
-    path[++depth] = node;
-  };
-  // Each iteration follows one edge or leaves one node.
-  yield* meter.forEach(size + to.length, 1, () => {
-    if (depth < 0) {
-      while (visited[root] !== 0) root++;
-      enter(root);
-    }
-    const node = path[depth] as number;
-    const edge = next[node] as number;
-    if (edge < (begin[node + 1] as number)) {
-      next[node] = edge + 1;
-      const target = to[edge] as number;
-      if (visited[target] === 0) enter(target);
-      else if (component[target] === -1 && (visited[target] as number) < (low[node] as number)) {
-        low[node] = visited[target] as number;
+export function* findStrongComponents(graph: Graph, meter: WorkMeter): Task<Int32Array> {
+  const search = new ComponentSearch(graph);
+  yield* meter.forEachRange(graph.size + graph.to.length, 1, (first, end) =>
+    search.advance(end - first),
+  );
+  return search.finish();
+}
+
+class ComponentSearch {
+  readonly #graph: Graph;
+  /** For each node: 0 before its visit, then its position in `#open` from 1, then `~component`. */
+  readonly #state: Int32Array;
+  /** The visited nodes that have no component yet. */
+  readonly #open: Int32Array;
+  /** For each node on the path: the node, its next edge, and the lowest position that it reaches. */
+  readonly #path: Int32Array;
+  #opened = 0;
+  #top = -3;
+  #root = 0;
+  #components = 0;
+
+  constructor(graph: Graph) {
+    this.#graph = graph;
+    this.#state = new Int32Array(graph.size);
+    this.#open = new Int32Array(graph.size);
+    this.#path = new Int32Array(3 * graph.size);
+  }
+
+  /** Each step follows one edge or leaves one node. */
+  advance(steps: number): void {
+    const { begin, to } = this.#graph;
+    const state = this.#state;
+    const path = this.#path;
+    for (let left = steps; left > 0; left--) {
+      if (this.#top < 0) {
+        while (state[this.#root] !== 0) this.#root++;
+        this.#enter(this.#root);
       }
-      return;
+      const top = this.#top;
+      const node = path[top] as number;
+      const edge = (path[top + 1] as number)++;
+      const low = path[top + 2] as number;
+      if (edge < (begin[node + 1] as number)) {
+        const target = to[edge] as number;
+        const position = state[target] as number;
+        if (position === 0) this.#enter(target);
+        else if (position > 0 && position < low) path[top + 2] = position;
+        continue;
+      }
+      this.#top = top - 3;
+      if (low === state[node]) {
+        while (this.#opened >= low) state[this.#open[--this.#opened] as number] = ~this.#components;
+        this.#components++;
+      } else if (low < (path[top - 1] as number)) path[top - 1] = low;
     }
-    if (low[node] === visited[node]) {
-      let member: number;
-      do {
-        member = open[--opened] as number;
-        component[member] = components;
-      } while (member !== node);
-      components++;
-    }
-    if (--depth < 0) return;
-    const parent = path[depth] as number;
-    if ((low[node] as number) < (low[parent] as number)) low[parent] = low[node] as number;
-  });
-  return component;
+  }
+
+  /** Returns the component of each node. */
+  finish(): Int32Array {
+    const state = this.#state;
+    for (let node = 0; node < state.length; node++) state[node] = ~(state[node] as number);
+    return state;
+  }
+
+  #enter(node: number): void {
+    const top = (this.#top += 3);
+    this.#open[this.#opened++] = node;
+    this.#path[top] = node;
+    this.#path[top + 1] = this.#graph.begin[node] as number;
+    this.#path[top + 2] = this.#state[node] = this.#opened;
+  }
 }

@@ -21,6 +21,13 @@ export interface ListVersion {
   readonly values: readonly number[];
 }
 
+/** The versions that were read. For registers, each access creates an object. */
+export interface VersionList extends Iterable<ListVersion> {
+  readonly length: number;
+  /** @param number - from 0 and below `length` */
+  at(number: number): ListVersion | undefined;
+}
+
 /**
  * A columnar history of transactions on lists or on registers, in invocation order. Each
  * transaction owns the operation rows in [begin, end).
@@ -62,7 +69,9 @@ export interface TransactionHistory {
   readonly detail: Int32Array;
   readonly key: Int32Array;
   readonly appended: readonly number[];
-  readonly versions: readonly ListVersion[];
+  readonly versions: VersionList;
+  /** @internal For registers: the value of each version. */
+  readonly registerValues?: Int32Array;
   /** The number of keys. */
   readonly keys: number;
   /** Return the names that keys, values and processes have in the input file. */
@@ -90,9 +99,10 @@ export function writtenOrLastReadValue(
   history: TransactionHistory,
   row: number,
 ): number | undefined {
-  const [version, detail] = [history.version[row] as number, history.detail[row] as number];
+  const version = history.version[row] as number;
+  const detail = history.detail[row] as number;
   if (version === WRITE_VERSION_MARKER) return history.appended[detail];
   return version === UNKNOWN_READ_VERSION || detail === 0
     ? undefined
-    : history.versions[version]?.values[detail - 1];
+    : (history.registerValues?.[version] ?? history.versions.at(version)?.values[detail - 1]);
 }

@@ -8,6 +8,7 @@ export {
   COMMITTED,
   CRASHED,
   NO_PROCESS,
+  type TransactionHistory,
   writtenOrLastReadValue,
 } from './history.ts';
 export { judgeIsolationInSlices } from './result.ts';

@@ -2,11 +2,12 @@ import { requireBytes } from '../assert.ts';
 import { openColumns } from '../format/column-reader.ts';
 import { detectFormat } from '../format/formats.ts';
 import { FastTransactionReader } from './fast-reader.ts';
-import { transactionsOf } from './from-columns.ts';
-import type { TransactionHistory, TransactionError } from './history.ts';
+import { convertColumns } from './from-columns.ts';
+import type { TransactionError } from './history.ts';
+import { type HistoryWithVersionArray, withVersionArray } from './versions.ts';
 
 type HistoryParseResult =
-  | { readonly ok: true; readonly history: TransactionHistory; readonly isTorn: boolean }
+  | { readonly ok: true; readonly history: HistoryWithVersionArray; readonly isTorn: boolean }
   | { readonly ok: false; readonly error: TransactionError };
 
 /** The format is detected from this many bytes. */
@@ -46,7 +47,7 @@ export class TransactionReader {
     const result: HistoryParseResult =
       history === undefined
         ? this.#readWithGeneralReader(true)
-        : { ok: true, history, isTorn: false };
+        : { ok: true, history: withVersionArray(history), isTorn: false };
     this.#chunks = [];
     if (result.ok) this.appended = result.history.appended;
     return result;
@@ -68,8 +69,8 @@ export class TransactionReader {
     }
     const read = reader.finish(isComplete);
     if (!read.ok) return read;
-    const history = transactionsOf(read.history);
+    const history = convertColumns(read.history);
     if ('message' in history) return { ok: false, error: history };
-    return { ok: true, history, isTorn: read.history.torn };
+    return { ok: true, history: withVersionArray(history), isTorn: read.history.torn };
   }
 }

@@ -3,7 +3,7 @@ import { NULL_VALUE_ID, type Values } from '../history/values.ts';
 
 /** The names of the micro-operations. A verb is an index into this list. */
 export const MICRO_OP_NAMES: readonly string[] = ['r', 'append', 'w', 'read', 'write'];
-const MICRO_OP_R_INDEX = 0;
+export const MICRO_OP_R_INDEX = 0;
 export const MICRO_OP_APPEND_INDEX = 1;
 export const MICRO_OP_W_INDEX = 2;
 const MICRO_OP_READ_INDEX = 3;

@@ -6,7 +6,7 @@ const WORK_STEPS_PER_YIELD = 250_000;
 /** The cost in steps of a loop iteration that allocates objects or uses hash tables. */
 export const HEAVY_STEP_COST = 8;
 /** The length of the runs that the built-in sort handles without yielding. */
-const SORT_RUN_LENGTH = 1 << 14;
+export const SORT_RUN_LENGTH: number = 1 << 14;
 
 /** Counts the steps of a task and divides them into slices. The task yields after each slice. */
 export class WorkMeter {
@@ -27,6 +27,21 @@ export class WorkMeter {
       index = this.#visitSlice(index, count, cost, visit);
       if (this.chargeSteps(0)) yield;
     }
+  }
+
+  /** Like `forEach`, but passes ranges of indexes, so that a cheap visit can be a tight loop. */
+  *forEachRange(count: number, cost: number, visit: (first: number, end: number) => void): Task {
+    for (let first = 0, end; first < count; first = end) {
+      const fitting = Math.ceil((this.#sliceEnd - this.steps) / cost);
+      end = Math.min(count, first + Math.max(1, fitting)) | 0;
+      visit(first, end);
+      if (this.chargeSteps(cost * (end - first))) yield;
+    }
+  }
+
+  /** Charges for work that was done at once, so that a concurrent task gets its share of slices. */
+  chargeInSlices(count: number, cost: number): Task {
+    return this.forEachRange(count, cost, () => {});
   }
 
   /** Sorts with a stable merge sort that yields regularly. */

@@ -194,7 +194,7 @@ export class CycleVerifier {
     const { versions } = this.#history;
     const byKey = new Map<number, number[]>();
     yield* this.#meter.forEach(versions.length, HEAVY_STEP_COST, (number) => {
-      const key = versions[number]?.key as number;
+      const key = versions.at(number)?.key as number;
       if (byKey.get(key)?.push(number) === undefined) byKey.set(key, [number]);
     });
     return byKey;
@@ -204,7 +204,7 @@ export class CycleVerifier {
     if (this.#meter.chargeSteps(HEAVY_STEP_COST)) yield;
     const known = this.#indexes.get(number);
     if (known !== undefined) return known;
-    const values = this.#history.versions[number]?.values ?? [];
+    const values = this.#history.versions.at(number)?.values ?? [];
     const indexes = new Map<number, number>();
     yield* this.#meter.forEach(values.length, HEAVY_STEP_COST, (at) => {
       if (!indexes.has(values[at] as number)) indexes.set(values[at] as number, at);

@@ -1,4 +1,6 @@
-import type { ListVersion } from './history.ts';
+import { NULL_VALUE_ID } from '../history/values.ts';
+import { GrowableInt32Array } from './growable-array.ts';
+import type { ListVersion, TransactionHistory } from './history.ts';
 
 interface GrowableVersion extends ListVersion {
   readonly values: number[];
@@ -32,12 +34,59 @@ export class VersionStore {
       return number;
     }
     known.push(this.all.length);
-    return this.addUnsharedVersion(key, elements.slice(begin, begin + length));
+    return this.all.push({ key, values: elements.slice(begin, begin + length) }) - 1;
+  }
+}
+
+/** Stores the register versions that were read in two columns, without an object for each read. */
+export class RegisterVersionStore {
+  readonly #keys = new GrowableInt32Array();
+  readonly #values = new GrowableInt32Array();
+  /** The version that the reads of nil share, by key. */
+  readonly #nilOfKey: number[] = [];
+
+  /** Returns the number of the new version. */
+  add(key: number, value: number): number {
+    this.#keys.push(key);
+    this.#values.push(value);
+    return this.#values.length - 1;
   }
 
-  /** Adds a version without sharing, for the value of a register. */
-  addUnsharedVersion(key: number, values: number[]): number {
-    this.all.push({ key, values });
-    return this.all.length - 1;
+  internNil(key: number): number {
+    return (this.#nilOfKey[key] ??= this.add(key, NULL_VALUE_ID));
   }
+
+  finish(): Pick<TransactionHistory, 'versions' | 'registerValues'> {
+    const [keys, registerValues] = [this.#keys.view(), this.#values.view()];
+    const at = (number: number): ListVersion => {
+      const value = registerValues[number] as number;
+      return { key: keys[number] as number, values: value === NULL_VALUE_ID ? [] : [value] };
+    };
+    const versions = {
+      length: keys.length,
+      at,
+      *[Symbol.iterator]() {
+        for (let number = 0; number < keys.length; number++) yield at(number);
+      },
+    };
+    return { versions, registerValues };
+  }
+}
+
+/** A history as the library returns it. */
+export interface HistoryWithVersionArray extends TransactionHistory {
+  readonly versions: readonly ListVersion[];
+}
+
+/** Gives a history the array of versions that the library promises. It is built on first use. */
+export function withVersionArray<T extends TransactionHistory>(
+  history: T,
+): Omit<T, 'versions'> & HistoryWithVersionArray {
+  let all: readonly ListVersion[] | undefined;
+  return {
+    ...history,
+    get versions() {
+      return (all ??= [...history.versions]);
+    },
+  };
 }

@@ -25,7 +25,7 @@ export class WriteIndex {
   readonly begin: Int32Array;
   /** The rows of the writes, sorted by key and then by transaction. */
   readonly rows: Int32Array;
-  /** A hash table for each key, with two slots per write. A slot holds a row plus one, or 0. */
+  /** A hash table for each key, with two slots per write. A slot is a row plus one, or 0, and its value. */
   readonly #slots: Int32Array;
   readonly #history: TransactionHistory;
   readonly #meter: WorkMeter;
@@ -45,7 +45,7 @@ export class WriteIndex {
     this.owner = owner;
     this.begin = begin;
     this.rows = new Int32Array(begin[history.keys] as number);
-    this.#slots = new Int32Array(2 * this.rows.length);
+    this.#slots = new Int32Array(4 * this.rows.length);
   }
 
   static *build(
@@ -69,7 +69,9 @@ export class WriteIndex {
     yield* forEachOperation(history, meter, 2, (_, row) => {
       if (version[row] !== WRITE_VERSION_MARKER || error !== undefined) return;
       const written = key[row] as number;
-      const slot = index.#findHashSlot(written, writtenOrLastReadValue(history, row) as number);
+      const value = writtenOrLastReadValue(history, row) as number;
+      const slot = index.#findHashSlot(written, value);
+      index.#slots[slot + 1] = value;
       const other = (index.#slots[slot] as number) - 1;
       const isOtherPossible = other >= 0 && !isAborted(other);
       const isAmbiguous = isOtherPossible && !isAborted(row);
@@ -107,24 +109,22 @@ export class WriteIndex {
     return row >= 0 && this.owner[row] === transaction ? row : -1;
   }
 
-  /** Returns the slot of the value, or the free slot for it. The key must have a write. */
+  /** Returns the offset of the value's slot, or of the free slot for it. The key must have a write. */
   #findHashSlot(key: number, value: number): number {
-    const { appended, detail } = this.#history;
+    const slots = this.#slots;
     const first = 2 * (this.begin[key] as number);
     const end = 2 * (this.begin[key + 1] as number);
-    // Values may be integers of up to 53 bits.
-    let hash = Math.imul(value ^ Math.imul(value / 2 ** 32, 0x85ebca6b), 0x9e3779b1);
+    let hash = Math.imul(value, 0x9e3779b1);
     hash = Math.imul(hash ^ (hash >>> 15), 0xc2b2ae35) >>> 1;
     for (let slot = first + (hash % (end - first)); ; slot = slot + 1 === end ? first : slot + 1) {
-      const row = (this.#slots[slot] as number) - 1;
-      if (row < 0 || appended[detail[row] as number] === value) return slot;
+      if (slots[2 * slot] === 0 || slots[2 * slot + 1] === value) return 2 * slot;
       this.#meter.steps++;
     }
   }
 
   /** Finds a write of an initial value that some read returned. */
   *#findWriteOfInitialValue(): Task<RepeatedValueError | undefined> {
-    const { initial = [], versions } = this.#history;
+    const { initial = [] } = this.#history;
     const rewrites = new Set<number>();
     for (const [key, state] of initial) {
       for (const value of state === 'unknown' ? [] : state) {
@@ -133,7 +133,7 @@ export class WriteIndex {
         if (this.#meter.chargeSteps(HEAVY_STEP_COST)) yield;
       }
     }
-    for (const { key, values } of rewrites.size === 0 ? [] : versions) {
+    for (const { key, values } of rewrites.size === 0 ? [] : this.#history.versions) {
       for (const value of values) {
         const row = this.findWriteRow(key, value);
         if (rewrites.has(row))

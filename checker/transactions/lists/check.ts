@@ -6,10 +6,10 @@ import { describeCycle } from '../describe-cycle.ts';
 import { DependencyEdges } from '../edges.ts';
 import { CycleFinder, type EdgeCauseResolver } from '../find-cycles.ts';
 import { IsolationFindings } from '../findings.ts';
-import { ABORTED, CRASHED, writtenOrLastReadValue } from '../history.ts';
+import { ABORTED, CRASHED } from '../history.ts';
 import { ISOLATION_LEVEL_RULES } from '../levels.ts';
 import { searchWriteOrder } from '../search/order-writes.ts';
-import type { WriteOrderProblem, FinalWriteWithReaders } from '../search/problem.ts';
+import type { WriteOrderProblem } from '../search/problem.ts';
 import { buildRefutationProof } from '../search/proof.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
 import { addTimeOrderEdges } from '../time.ts';
@@ -19,6 +19,7 @@ import { addListDependencies } from './dependencies.ts';
 import { inferAppendOrder, type AppendOrders } from './orders.ts';
 import { resolveListEdge } from './steps.ts';
 import { collectListVersions } from './versions.ts';
+import { PackedLists } from '../packed-lists.ts';
 
 /** Infers dependencies on lists. Reads reveal the order of all appends except the unread ones. */
 export function* inferListDependencies(
@@ -62,7 +63,8 @@ export function* inferListDependencies(
       else if (ordered.type === 'unknown') findings.leaveUndecided(level, ordered.reason);
       else {
         const [proof = []] = ordered.cycles;
-        const { steps } = yield* buildRefutationProof(proof, findStep, meter, core.rows);
+        const proofContext = { history, writes: problem.writes, stepOf: findStep };
+        const { steps } = yield* buildRefutationProof(proof, proofContext, meter, core.rows);
         const cycle = yield* describeCycle(history, steps, meter);
         const unnamed = { ...cycle, knownAs: undefined, missedWrite: undefined };
         findings.add({ ...unnamed, name: 'no-append-order', refutes: [level] });
@@ -77,31 +79,36 @@ function* buildAppendOrderProblem(
   { edges, numbers, rows: transactions }: CyclicSubgraph,
   { owner, unread }: AppendOrders,
 ): Task<WriteOrderProblem | undefined> {
-  const groups: FinalWriteWithReaders[][] = [];
-  for (const [key, rows] of unread) {
-    const group: FinalWriteWithReaders[] = [];
+  const writerOf = (row: number): number => numbers[owner[row] as number] as number;
+  const appends: number[] = [];
+  const begin = [0];
+  for (const rows of unread.values()) {
+    const first = appends.length;
     for (const row of rows) {
       if (meter.chargeSteps(HEAVY_STEP_COST)) yield;
-      const writer = numbers[owner[row] as number] as number;
-      if (writer < 0) continue;
-      if (group.at(-1)?.writer === writer) group.pop();
-      group.push({
-        key,
-        value: writtenOrLastReadValue(history, row) as number,
-        writer,
-        readers: [],
-      });
+      if (writerOf(row) < 0) continue;
+      if (appends.length > first && writerOf(appends.at(-1) as number) === writerOf(row))
+        appends.pop();
+      appends.push(row);
     }
-    if (group.length > 1) groups.push(group);
+    if (appends.length > first + 1) begin.push(appends.length);
+    else appends.length = first;
   }
-  if (groups.length === 0) return undefined;
+  if (appends.length === 0) return undefined;
+  const row = Int32Array.from(appends);
+  const readers = new PackedLists(new Int32Array(row.length + 1), new Int32Array(0));
+  const writes = { row, writer: row.map(writerOf), readers };
+  const groups = new PackedLists(
+    Int32Array.from(begin),
+    row.map((_, write) => write),
+  );
   const invoke = new Int32Array(transactions.length);
   const complete = new Int32Array(transactions.length);
   yield* meter.forEach(transactions.length, 1, (i) => {
     invoke[i] = history.invoke[transactions[i] as number] as number;
     complete[i] = history.complete[transactions[i] as number] as number;
   });
-  return { edges, groups, invoke, complete };
+  return { edges, writes, groups, invoke, complete };
 }
 
 /**

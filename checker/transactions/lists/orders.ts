@@ -74,7 +74,7 @@ class AppendOrderBuilder {
     const nextVersion = new Int32Array(versions.length);
     yield* meter.forEach(versions.length, 1, (i) => {
       const version = versions.length - 1 - i;
-      const read = versions[version]?.key as number;
+      const read = versions.at(version)?.key as number;
       nextVersion[version] = firstVersion[read] as number;
       firstVersion[read] = version;
     });
@@ -105,7 +105,7 @@ class AppendOrderBuilder {
       ? this.#findInitialState(key, firstVersion)
       : EMPTY_INITIAL_STATE;
     for (let version = firstVersion; version >= 0; version = nextVersion[version] as number) {
-      const values = history.versions[version]?.values ?? [];
+      const values = history.versions.at(version)?.values ?? [];
       const scan: VersionScanState = { key, version, values, rows: [], dirty: -1, isValid: true };
       if (initial !== EMPTY_INITIAL_STATE && !this.#startsWithInitialState(scan, initial)) {
         scan.isValid = false;
@@ -153,7 +153,7 @@ class AppendOrderBuilder {
   }
 
   #unwrittenPrefix(version: number): readonly number[] {
-    const { key, values } = this.#context.history.versions[version] as ListVersion;
+    const { key, values } = this.#context.history.versions.at(version) as ListVersion;
     const end = values.findIndex((value) => this.#writes.findWriteRow(key, value) >= 0);
     return end < 0 ? values : values.slice(0, end);
   }

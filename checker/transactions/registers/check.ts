@@ -33,9 +33,16 @@ export function* inferRegisterDependencies(
   const observed = yield* addRegisterDependencies(context, writes, edges);
   const { happened, groups, initialValueOf } = observed;
   yield* addTimeOrderEdges(history, happened, edges, meter);
-  const problem = { edges, groups, invoke: history.invoke, complete: history.complete };
+  const problem = {
+    edges,
+    writes: observed.writes,
+    groups,
+    invoke: history.invoke,
+    complete: history.complete,
+  };
   const findStep: EdgeCauseResolver = (link) =>
     resolveRegisterEdge(context, writes, initialValueOf, link);
+  const proofContext = { history, writes: problem.writes, stepOf: findStep };
   return {
     edges,
     core: yield* extractCyclicSubgraph(history, edges, meter),
@@ -49,7 +56,7 @@ export function* inferRegisterDependencies(
       const ordered = yield* findRegisterWriteOrder(context, problem, level, limit);
       if (ordered.type === 'unknown') findings.leaveUndecided(level, ordered.reason);
       else if (ordered.type === 'refuted') {
-        for (const example of yield* selectClearestProofs(context, ordered.cycles, findStep)) {
+        for (const example of yield* selectClearestProofs(context, ordered.cycles, proofContext)) {
           findings.add(example);
         }
       } else {
@@ -73,7 +80,7 @@ export function* inferRegisterDependencies(
         const limit = { meter: new WorkMeter(), stepsMax: EXAMPLE_SEARCH_STEPS_MAX };
         const ordered = yield* searchWriteOrder(problem, level, limit, budget);
         if (ordered.type !== 'refuted') continue;
-        for (const example of yield* selectClearestProofs(context, ordered.cycles, findStep)) {
+        for (const example of yield* selectClearestProofs(context, ordered.cycles, proofContext)) {
           if (example.knownAs !== undefined) findings.add(example);
         }
       }

@@ -10,21 +10,16 @@ import {
 } from '../history.ts';
 import { type Level, CONSISTENT_READ_LEVELS, STABLE_READ_LEVELS } from '../levels.ts';
 import { forEachOperation } from '../operations.ts';
-import type { FinalWriteWithReaders } from '../search/problem.ts';
+import { PackedLists } from '../packed-lists.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
-import { extendKnownOrder, type KeyVersions, type Version } from '../tolerance/version-orders.ts';
 import type { WriteIndex } from '../writes.ts';
-
-/** The facts that the reads of registers reveal. */
-export interface RegisterObservations {
-  /** 1 for each transaction that took effect: it committed, or it crashed and a write was read. */
-  readonly happened: Uint8Array;
-  /** For each key: the last write of each transaction that took effect. */
-  readonly groups: readonly (readonly FinalWriteWithReaders[])[];
-  /** Returns the given or inferred initial value of a key, or undefined for nil. */
-  readonly initialValueOf: (key: number) => number | undefined;
-  readonly collectVersions: () => Task<readonly KeyVersions[]>;
-}
+import {
+  type RegisterObservations,
+  toObservations,
+  VersionAccesses,
+  type VersionNumber,
+  type VersionTable,
+} from './observations.ts';
 
 /**
  * Adds the dependencies that hold in every write order, and reports the anomalies that are not
@@ -42,40 +37,19 @@ export function addRegisterDependencies(
 /** The writer of a register's initial version. */
 const INITIAL_VERSION_WRITER = -1;
 
-interface RegisterVersionAccesses extends FinalWriteWithReaders {
-  readonly readers: number[];
-  /** The readers that then wrote the key. */
-  updaters: number[] | undefined;
-  /** False if the writing transaction wrote the key again. */
-  readonly isFinal: boolean;
-}
-
 interface RegisterScanState {
-  readonly initial: RegisterVersionAccesses;
+  readonly key: number;
+  readonly initial: VersionNumber;
   /** Undefined for nil. An `unknown` value is replaced at the first read of an unwritten value. */
   initialValue: number | undefined | 'unknown';
   /** The row of the read that revealed an unknown initial value, or -1. */
   initialRead: number;
   /** The last transaction that accessed the register, and the version that it last read and wrote. */
   visitor: number;
-  read: RegisterVersionAccesses | undefined;
-  own: RegisterVersionAccesses | undefined;
-  /** The other transactions whose writes that transaction has read since its own last write. */
-  sources: ReadFromWriterList | undefined;
-}
-
-interface ReadFromWriterList {
-  readonly writer: number;
-  readonly next: ReadFromWriterList | undefined;
-}
-
-function createVersion(
-  key: number,
-  value: number,
-  writer: number,
-  isFinal: boolean,
-): RegisterVersionAccesses {
-  return { key, value, writer, readers: [], updaters: undefined, isFinal };
+  read: VersionNumber | undefined;
+  own: VersionNumber | undefined;
+  /** The index in `#sources` of that transaction's last read since its own last write, or -1. */
+  lastSource: number;
 }
 
 class RegisterDependencyBuilder {
@@ -84,17 +58,27 @@ class RegisterDependencyBuilder {
   readonly #writes: WriteIndex;
   readonly #edges: DependencyEdges;
   readonly #registers: RegisterScanState[] = [];
-  /** The written versions, in the order of `WriteIndex.rows`. */
-  readonly #versions: RegisterVersionAccesses[] = [];
-  /** The index in `#versions` for the row of each write. */
+  /** The transaction that wrote each version. */
+  readonly #writer: Int32Array;
+  readonly #readers: VersionAccesses;
+  readonly #updaters: VersionAccesses;
+  /** The version for the row of each write. */
   readonly #versionAt: Int32Array;
   readonly #happened: Uint8Array;
+  /** The writers that the current transaction read from, each with the index of the previous one for its key. */
+  readonly #sources: number[] = [];
+  #sourcesUsed = 0;
 
   constructor(context: CheckContext, writes: WriteIndex, edges: DependencyEdges) {
     this.#context = context;
     this.#history = context.history;
     this.#writes = writes;
     this.#edges = edges;
+    const versions = writes.rows.length + context.history.keys;
+    const reads = context.history.key.length - writes.rows.length;
+    this.#writer = new Int32Array(versions).fill(INITIAL_VERSION_WRITER, writes.rows.length);
+    this.#readers = new VersionAccesses(versions, reads);
+    this.#updaters = new VersionAccesses(versions, reads);
     this.#versionAt = new Int32Array(context.history.key.length);
     this.#happened = new Uint8Array(context.history.size);
   }
@@ -106,36 +90,33 @@ class RegisterDependencyBuilder {
     yield* meter.forEach(keys, HEAVY_STEP_COST, (key) => {
       const state = history.initial?.get(key);
       this.#registers.push({
-        initial: createVersion(key, 0, INITIAL_VERSION_WRITER, true),
+        key,
+        initial: this.#writes.rows.length + key,
         initialValue: state === 'unknown' ? state : state?.[0],
         initialRead: -1,
         visitor: INITIAL_VERSION_WRITER,
         read: undefined,
         own: undefined,
-        sources: undefined,
+        lastSource: -1,
       });
     });
-    yield* meter.forEach(this.#writes.rows.length, HEAVY_STEP_COST, (i) => this.#addVersion(i));
+    yield* meter.forEachRange(this.#writes.rows.length, HEAVY_STEP_COST, (first, end) =>
+      this.#addVersions(first, end),
+    );
     yield* forEachOperation(history, meter, HEAVY_STEP_COST, (transaction, row) => {
+      if (row === history.begin[transaction]) this.#sourcesUsed = 0;
       if (outcome[transaction] === COMMITTED) this.#visitOperation(transaction, row);
     });
-    const groups: (readonly RegisterVersionAccesses[])[] = [];
-    for (let key = 0; key < keys; key++) groups.push(yield* this.#addAntiDependencies(key));
-    return {
-      happened: this.#happened,
-      groups,
-      initialValueOf: (key) => this.#initialValueOf(key),
-      collectVersions: () => this.#collectVersions(groups),
+    const writes = {
+      row: this.#writes.rows,
+      writer: this.#writer,
+      readers: this.#readers.groupByVersion(),
+      updaters: this.#updaters.groupByVersion(),
     };
-  }
-
-  *#collectVersions(groups: readonly (readonly Version[])[]): Task<readonly KeyVersions[]> {
-    const keys: KeyVersions[] = [];
-    for (const [key, group] of groups.entries()) {
-      if (this.#context.meter.chargeSteps(HEAVY_STEP_COST * (1 + group.length))) yield;
-      keys.push(extendKnownOrder([(this.#registers[key] as RegisterScanState).initial], group));
-    }
-    return keys;
+    const groups = this.#groupFinalWrites();
+    for (let key = 0; key < keys; key++) yield* this.#addAntiDependencies(key, writes, groups);
+    const initialValues = this.#registers.map(({ key }) => this.#initialValueOf(key));
+    return toObservations({ happened: this.#happened, groups, writes }, initialValues, meter);
   }
 
   #initialValueOf(key: number): number | undefined {
@@ -143,45 +124,70 @@ class RegisterDependencyBuilder {
     return initialValue === 'unknown' ? undefined : initialValue;
   }
 
-  #addVersion(index: number): void {
-    const { begin, owner, rows } = this.#writes;
-    const row = rows[index] as number;
-    const key = this.#history.key[row] as number;
-    const writer = owner[row] as number;
-    const isFinal = index + 1 === begin[key + 1] || owner[rows[index + 1] as number] !== writer;
-    this.#versionAt[row] = index;
-    this.#versions.push(
-      createVersion(key, writtenOrLastReadValue(this.#history, row) as number, writer, isFinal),
+  #addVersions(first: VersionNumber, end: VersionNumber): void {
+    const { owner, rows } = this.#writes;
+    for (let version = first; version < end; version++) {
+      const row = rows[version] as number;
+      this.#versionAt[row] = version;
+      this.#writer[version] = owner[row] as number;
+    }
+  }
+
+  #versionWrittenAt(row: number): VersionNumber {
+    return this.#versionAt[row] as number;
+  }
+
+  /** Returns false if the writing transaction wrote the key again. */
+  #isFinal(version: VersionNumber, key: number): boolean {
+    return (
+      this.#writer[version + 1] !== this.#writer[version] ||
+      version + 1 === this.#writes.begin[key + 1]
     );
   }
 
-  #versionWrittenAt(row: number): RegisterVersionAccesses {
-    return this.#versions[this.#versionAt[row] as number] as RegisterVersionAccesses;
+  /** Returns the writes of each key whose order matters. */
+  #groupFinalWrites(): PackedLists {
+    const { begin: all, rows } = this.#writes;
+    const [begin, items] = [new Int32Array(all.length), new Int32Array(rows.length)];
+    let count = 0;
+    for (let key = 0; key < this.#history.keys; key++) {
+      for (let version = all[key] as number; version < (all[key + 1] as number); version++) {
+        if (this.#isFinal(version, key) && this.#happened[this.#writer[version] as number] === 1)
+          items[count++] = version;
+      }
+      begin[key + 1] = count;
+    }
+    return new PackedLists(begin, items.subarray(0, count));
   }
 
-  /** Adds the anti-dependencies of a key. Returns the writes whose order matters. */
-  *#addAntiDependencies(key: number): Task<readonly RegisterVersionAccesses[]> {
+  *#addAntiDependencies(
+    key: number,
+    { writer, readers, updaters }: VersionTable,
+    groups: PackedLists,
+  ): Task {
     const { meter } = this.#context;
     const { begin } = this.#writes;
-    const group: RegisterVersionAccesses[] = [];
-    const writers: number[] = [];
-    for (let i = begin[key] as number; i < (begin[key + 1] as number); i++) {
-      if (meter.chargeSteps(HEAVY_STEP_COST)) yield;
-      const version = this.#versions[i] as RegisterVersionAccesses;
-      if (!version.isFinal || this.#happened[version.writer] === 0) continue;
-      group.push(version);
-      writers.push(version.writer);
-    }
+    yield* meter.chargeInSlices(
+      (begin[key + 1] as number) - (begin[key] as number),
+      HEAVY_STEP_COST,
+    );
     const { initial } = this.#registers[key] as RegisterScanState;
-    yield* this.#edges.addAntiDependencies(initial.readers, writers, meter);
-    for (const { readers, updaters } of group) {
+    if (readers.lengthOf(initial) > 0) {
+      const writers = groups.list(key).map((version) => writer[version] as number);
+      yield* this.#edges.addAntiDependencies(readers.list(initial), writers, meter);
+    }
+    for (let at = groups.begin[key] as number; at < (groups.begin[key + 1] as number); at++) {
       if (meter.chargeSteps(2)) yield;
+      const version = groups.items[at] as number;
       // An updater is also a reader, but has no anti-dependency on itself.
-      if (updaters && readers.length > 1)
-        yield* this.#edges.addAntiDependencies(readers, updaters, meter);
+      if (updaters.lengthOf(version) > 0 && readers.lengthOf(version) > 1)
+        yield* this.#edges.addAntiDependencies(
+          readers.list(version),
+          updaters.list(version),
+          meter,
+        );
     }
     if (meter.chargeSteps(HEAVY_STEP_COST)) yield;
-    return group;
   }
 
   #visitOperation(transaction: number, row: number): void {
@@ -189,15 +195,16 @@ class RegisterDependencyBuilder {
     const register = this.#registers[key] as RegisterScanState;
     if (register.visitor !== transaction) {
       register.visitor = transaction;
-      register.read = register.own = register.sources = undefined;
+      register.read = register.own = undefined;
+      register.lastSource = -1;
     }
     if (this.#history.version[row] === WRITE_VERSION_MARKER) {
       if (register.own === undefined && register.read !== undefined) {
         this.#recordReadModifyWrite(transaction, register.read);
       }
-      for (; register.sources !== undefined; register.sources = register.sources.next) {
-        this.#edges.add(register.sources.writer, transaction, WRITE_WRITE);
-      }
+      for (let at = register.lastSource; at >= 0; at = this.#sources[at + 1] as number)
+        this.#edges.add(this.#sources[at] as number, transaction, WRITE_WRITE);
+      register.lastSource = -1;
       register.own = this.#versionWrittenAt(row);
       return;
     }
@@ -220,7 +227,7 @@ class RegisterDependencyBuilder {
   }
 
   /** A value that is not yet written is not committed either, so this violates read committed. */
-  #reportFutureRead(reader: number, seen: RegisterVersionAccesses): void {
+  #reportFutureRead(reader: number, seen: VersionNumber): void {
     const describe = (): string =>
       `T1 read ${this.#describeVersion(seen)} before writing that value itself`;
     this.#reportAnomaly('internal', ['read-committed'], [reader], describe);
@@ -240,67 +247,79 @@ class RegisterDependencyBuilder {
     const isNil = writtenOrLastReadValue(history, row) === undefined;
     const name = isNil ? 'wrong-initial-state' : 'unwritten-element';
     this.#reportAnomaly(name, ['read-uncommitted'], [reader], () => {
-      const read = `T1 read ${describeKey(history, initial.key)} as ${formatWrittenOrReadValue(history, row)}`;
+      const read = `T1 read ${describeKey(history, register.key)} as ${formatWrittenOrReadValue(history, row)}`;
       return isNil
         ? `${read}, but its initial value is ${this.#formatVersionValue(initial)}`
         : `${read}, which no transaction wrote`;
     });
   }
 
-  #recordRead(reader: number, register: RegisterScanState, seen: RegisterVersionAccesses): void {
+  #recordRead(reader: number, register: RegisterScanState, seen: VersionNumber): void {
     const { own, read } = register;
     if (seen === (own ?? read)) return;
-    const { writer } = seen;
+    const writer = this.#writer[seen] as number;
     if (own !== undefined || read !== undefined) {
-      const levels = own === undefined ? STABLE_READ_LEVELS : ['monotonic-atomic-view' as const];
-      this.#reportAnomaly('internal', levels, [reader], () =>
-        this.#describeInconsistentRead(register, seen),
-      );
+      this.#reportInconsistentRead(reader, register, seen);
     }
     if (writer === reader) return;
     if (own === undefined) register.read = seen;
-    if (seen.readers.at(-1) !== reader) seen.readers.push(reader);
+    if (this.#readers.last[seen] !== reader) this.#readers.add(seen, reader);
     if (writer === INITIAL_VERSION_WRITER) return;
     const isAborted = this.#history.outcome[writer] === ABORTED;
-    if (isAborted || !seen.isFinal) {
-      const fate = isAborted ? 'T2 was aborted' : 'T2 then overwrote that value';
-      this.#reportAnomaly(
-        isAborted ? 'G1a' : 'G1b',
-        ['read-committed'],
-        [reader, writer],
-        () => `T1 read ${this.#describeVersion(seen)}, which T2 had written, and ${fate}`,
-      );
+    if (isAborted || !this.#isFinal(seen, register.key)) {
+      this.#reportDirtyRead(reader, seen, isAborted);
     }
     if (isAborted) return;
     this.#happened[writer] = 1;
     this.#edges.add(writer, reader, WRITE_READ);
-    register.sources = { writer, next: register.sources };
+    const at = this.#sourcesUsed;
+    this.#sources[at] = writer;
+    this.#sources[at + 1] = register.lastSource;
+    this.#sourcesUsed += 2;
+    register.lastSource = at;
+  }
+
+  #reportDirtyRead(reader: number, seen: VersionNumber, isAborted: boolean): void {
+    const writer = this.#writer[seen] as number;
+    const fate = isAborted ? 'T2 was aborted' : 'T2 then overwrote that value';
+    this.#reportAnomaly(
+      isAborted ? 'G1a' : 'G1b',
+      ['read-committed'],
+      [reader, writer],
+      () => `T1 read ${this.#describeVersion(seen)}, which T2 had written, and ${fate}`,
+    );
+  }
+
+  #reportInconsistentRead(reader: number, register: RegisterScanState, seen: VersionNumber): void {
+    const levels =
+      register.own === undefined ? STABLE_READ_LEVELS : ['monotonic-atomic-view' as const];
+    this.#reportAnomaly('internal', levels, [reader], () =>
+      this.#describeInconsistentRead(register, seen),
+    );
   }
 
   /** Describes a read of `seen`, which differs from what the transaction last read or wrote. */
-  #describeInconsistentRead(
-    { own, read }: RegisterScanState,
-    seen: RegisterVersionAccesses,
-  ): string {
+  #describeInconsistentRead({ own, read }: RegisterScanState, seen: VersionNumber): string {
     const now = this.#describeVersion(seen);
     if (own !== undefined) return `T1 wrote ${this.#describeVersion(own)}, and then read ${now}`;
-    return `T1 read ${this.#describeVersion(read as RegisterVersionAccesses)}, and then ${now}`;
+    return `T1 read ${this.#describeVersion(read as VersionNumber)}, and then ${now}`;
   }
 
   /** Records a write after a read of the same key, and detects dirty and lost updates. */
-  #recordReadModifyWrite(updater: number, seen: RegisterVersionAccesses): void {
-    if (seen.writer !== INITIAL_VERSION_WRITER && this.#history.outcome[seen.writer] === ABORTED) {
+  #recordReadModifyWrite(updater: number, seen: VersionNumber): void {
+    const writer = this.#writer[seen] as number;
+    if (writer !== INITIAL_VERSION_WRITER && this.#history.outcome[writer] === ABORTED) {
       this.#reportAnomaly(
         'dirty-update',
         ['read-committed'],
-        [updater, seen.writer],
+        [updater, writer],
         () =>
           `T1 read ${this.#describeVersion(seen)}, updated it and committed; T2 had written that value and was aborted`,
       );
     }
-    const other = seen.updaters?.at(-1);
-    (seen.updaters ??= []).push(updater);
-    if (other === undefined) return;
+    const other = this.#updaters.last[seen] as number;
+    this.#updaters.add(seen, updater);
+    if (other < 0) return;
     this.#reportAnomaly(
       'lost-update',
       CONSISTENT_READ_LEVELS,
@@ -322,13 +341,21 @@ class RegisterDependencyBuilder {
   }
 
   /** Formats a version, such as "x as 5". */
-  #describeVersion(version: RegisterVersionAccesses): string {
-    return `${describeKey(this.#history, version.key)} as ${this.#formatVersionValue(version)}`;
+  #describeVersion(version: VersionNumber): string {
+    const { rows } = this.#writes;
+    const key =
+      version < rows.length
+        ? (this.#history.key[rows[version] as number] as number)
+        : version - rows.length;
+    return `${describeKey(this.#history, key)} as ${this.#formatVersionValue(version)}`;
   }
 
-  #formatVersionValue(version: RegisterVersionAccesses): string {
+  #formatVersionValue(version: VersionNumber): string {
+    const { rows } = this.#writes;
     const value =
-      version.writer === INITIAL_VERSION_WRITER ? this.#initialValueOf(version.key) : version.value;
+      version < rows.length
+        ? writtenOrLastReadValue(this.#history, rows[version] as number)
+        : this.#initialValueOf(version - rows.length);
     return value === undefined ? 'nil' : this.#history.nameOfValue(value);
   }
 }

@@ -1,10 +1,9 @@
 import { type Anomaly, compareAnomalyExamples, type Step } from '../anomaly.ts';
 import type { CheckContext } from '../context.ts';
 import { describeCycle } from '../describe-cycle.ts';
-import type { EdgeCauseResolver } from '../find-cycles.ts';
 import { classifyCycle, anomalySortRank } from '../names.ts';
 import type { ClaimedEdgeCycle } from '../search/problem.ts';
-import { buildRefutationProof } from '../search/proof.ts';
+import { buildRefutationProof, type ProofContext } from '../search/proof.ts';
 import { WorkMeter, type Task } from '../task.ts';
 import { CycleVerifier } from '../verify-cycle.ts';
 
@@ -17,13 +16,13 @@ const PROOF_SELECTION_STEPS_MAX = 5_000_000;
 export function* selectClearestProofs(
   { budget, history }: CheckContext,
   proofs: readonly ClaimedEdgeCycle[],
-  stepOf: EdgeCauseResolver,
+  proofContext: ProofContext,
 ): Task<readonly Anomaly[]> {
   const meter = new WorkMeter();
   const verifier = new CycleVerifier(history, meter);
   const all: Anomaly[] = [];
   for (const proof of proofs) {
-    const { steps, cycles } = yield* buildRefutationProof(proof, stepOf, meter);
+    const { steps, cycles } = yield* buildRefutationProof(proof, proofContext, meter);
     const anomaly = yield* describeCycle(history, steps, meter);
     all.push(anomaly);
     if (budget.isOver) break;

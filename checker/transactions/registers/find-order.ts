@@ -83,8 +83,9 @@ function* searchWithUpdatesInRealTime(
 ): Task<WriteOrderResult | undefined> {
   const { meter } = limit;
   const isWriter = new Uint8Array(history.size);
-  for (const group of known.groups) {
-    for (const { writer } of group) isWriter[writer] = 1;
+  for (let key = 0; key < known.groups.count; key++) {
+    const group = known.groups.list(key);
+    for (const write of group) isWriter[known.writes.writer[write] as number] = 1;
     if (meter.chargeSteps(1 + group.length)) yield;
   }
   const problem = { ...known, edges: known.edges.copy() };

@@ -6,7 +6,7 @@ import {
 } from '../history.ts';
 import type { TopologicalSchedule } from '../search/schedule.ts';
 import type { WorkMeter, Task } from '../task.ts';
-import type { RegisterObservations } from './dependencies.ts';
+import type { RegisterObservations } from './observations.ts';
 
 const NO_ENTRY = -1;
 

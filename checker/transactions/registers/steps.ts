@@ -7,7 +7,7 @@ import { WRITE_VERSION_MARKER, writtenOrLastReadValue } from '../history.ts';
 import { forEachOperationInTxn } from '../operations.ts';
 import type { Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
-import type { RegisterObservations } from './dependencies.ts';
+import type { RegisterObservations } from './observations.ts';
 
 /** Finds the operations that cause an edge that holds in every write order. */
 export function* resolveRegisterEdge(

@@ -1,13 +1,18 @@
 import { buildGraph, buildSnapshotGraph } from '../graph.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
 import type { SearchStepBudget } from './order-writes.ts';
-import type { FinalWriteWithReaders, WriteOrderProblem } from './problem.ts';
+import type { WriteOrderProblem } from './problem.ts';
 import { Reachability } from './reachability.ts';
 
 /** The limits of the estimate, which needs quadratic memory: up to about 200 MB. */
 const [CLOSURE_BITS_MAX, WRITE_PAIRS_MAX] = [2 ** 29, 500_000];
 /** Each round decides one in this many open pairs, and then propagates the consequences. */
 const OPEN_PAIRS_PER_GUESS = 200;
+
+interface FinalWriteWithReaders {
+  readonly writer: number;
+  readonly readers: readonly number[];
+}
 
 type WritePair = readonly [first: FinalWriteWithReaders, second: FinalWriteWithReaders];
 
@@ -22,13 +27,15 @@ type WritePair = readonly [first: FinalWriteWithReaders, second: FinalWriteWithR
  * @returns undefined if the problem is too large
  */
 export function* estimateTransactionTimes(
-  { edges, groups }: WriteOrderProblem,
+  { edges, writes, groups }: WriteOrderProblem,
   { edges: kinds, usesSnapshots }: { readonly edges: number; readonly usesSnapshots: boolean },
   { meter, stepsMax }: SearchStepBudget,
 ): Task<Pick<WriteOrderProblem, 'invoke' | 'complete'> | undefined> {
   const shift = Number(usesSnapshots);
   const nodes = edges.transactions << shift;
-  const pairCount = groups.reduce((sum, { length }) => sum + (length * (length - 1)) / 2, 0);
+  let pairCount = 0;
+  for (let key = 0; key < groups.count; key++)
+    pairCount += (groups.lengthOf(key) * (groups.lengthOf(key) - 1)) / 2;
   if (nodes * (edges.size << shift) > CLOSURE_BITS_MAX || pairCount > WRITE_PAIRS_MAX)
     return undefined;
   const graph = yield* (usesSnapshots ? buildSnapshotGraph : buildGraph)(edges, kinds, meter);
@@ -36,7 +43,11 @@ export function* estimateTransactionTimes(
   const orderer = new WritePairOrderer(closure, shift);
 
   let open: WritePair[] = [];
-  for (const group of groups) {
+  for (let key = 0; key < groups.count; key++) {
+    const group = groups.list(key).map((write) => ({
+      writer: writes.writer[write] as number,
+      readers: writes.readers.list(write),
+    }));
     for (const [i, second] of group.entries()) {
       for (const first of group.slice(0, i)) {
         // In a serial order, two writes that nobody read may take effect in either order.

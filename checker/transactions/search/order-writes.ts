@@ -2,14 +2,10 @@ import { defined } from '../../assert.ts';
 import type { IsolationBudget } from '../budget.ts';
 import type { UnknownReason } from '../findings.ts';
 import type { Level } from '../levels.ts';
-import { HEAVY_STEP_COST, type WorkMeter, type Task } from '../task.ts';
-import type {
-  WriteOrderClaim,
-  ClaimedEdgeCycle,
-  WriteOrderProblem,
-  FinalWriteWithReaders,
-} from './problem.ts';
+import type { WorkMeter, Task } from '../task.ts';
+import type { WriteOrderClaim, ClaimedEdgeCycle, WriteOrderProblem } from './problem.ts';
 import { TopologicalSchedule } from './schedule.ts';
+import { CommitOrderedWrites, NO_WRITE } from './commit-order.ts';
 
 export type WriteOrderResult =
   | { readonly type: 'found'; readonly schedule: TopologicalSchedule }
@@ -75,15 +71,6 @@ export function repairSchedule(
   return new WriteOrderSearch(problem, schedule, limit, budget).findOrder();
 }
 
-/** A write in the list of its key, which is sorted by commit. */
-interface CommitOrderedWrite {
-  readonly write: FinalWriteWithReaders;
-  readonly list: CommitOrderedWrite[];
-  at: number;
-  /** True if the entry is queued for comparison with its predecessor. */
-  isWaiting: boolean;
-}
-
 class WriteOrderSearch {
   readonly #problem: WriteOrderProblem;
   readonly #schedule: TopologicalSchedule;
@@ -94,16 +81,17 @@ class WriteOrderSearch {
   #firstStep = 0;
   #stepsMax: number;
   readonly #mayEndEarly: boolean;
-  /** The number of queued entries after the preparation. */
+  /** The number of queued writes after the preparation. */
   #initialConflicts = 0;
-  /** The entries of each transaction. */
-  readonly #entries: (CommitOrderedWrite[] | undefined)[] = [];
-  #waiting: CommitOrderedWrite[] = [];
+  readonly #order: CommitOrderedWrites;
+  /** The writes that are queued for comparison with their predecessors. */
+  #waiting: number[] = [];
+  readonly #isWaiting: Uint8Array;
   /** For each guess number: the guess, followed by the claims that depend on it. */
   readonly #dependents = new Map<number, Set<WriteOrderClaim>>();
   readonly #proofs: ClaimedEdgeCycle[] = [];
   /** The writes that appear in a proof of a violation. The search skips them. */
-  readonly #refutedWrites = new Set<FinalWriteWithReaders>();
+  readonly #refutedWrites = new Set<number>();
   #guesses = 0;
 
   constructor(
@@ -116,6 +104,8 @@ class WriteOrderSearch {
     this.#schedule = schedule;
     this.#meter = limit.meter;
     this.#budget = budget;
+    this.#order = new CommitOrderedWrites(problem, schedule, limit.meter);
+    this.#isWaiting = new Uint8Array(problem.writes.writer.length);
     this.#stepsMax = limit.stepsMax;
     this.#mayEndEarly = limit.mayEndEarly === true;
   }
@@ -129,12 +119,12 @@ class WriteOrderSearch {
     while (waiting.length > 0 && this.#proofs.length < COLLECTED_PROOFS_MAX) {
       reason = this.#exceededLimit();
       if (reason !== undefined) break;
-      const entry = waiting.at(-1) as CommitOrderedWrite;
-      const obstacle = this.#conflictingPredecessor(entry);
-      if (obstacle === undefined) {
-        entry.isWaiting = false;
+      const write = waiting.at(-1) as number;
+      const obstacle = this.#conflictingPredecessor(write);
+      if (obstacle === NO_WRITE) {
+        this.#isWaiting[write] = 0;
         waiting.pop();
-      } else yield* this.#orderConflictingWrites(obstacle, entry.write);
+      } else yield* this.#orderConflictingWrites(obstacle, write);
       if (this.#meter.chargeSteps(1)) yield;
     }
     if (this.#proofs.length > 0) return { type: 'refuted', cycles: this.#proofs };
@@ -142,25 +132,14 @@ class WriteOrderSearch {
   }
 
   *#prepareWriteLists(): Task {
-    const meter = this.#meter;
-    const byCommit = (a: FinalWriteWithReaders, b: FinalWriteWithReaders): number =>
-      this.#schedule.commitPositionOf(a.writer) - this.#schedule.commitPositionOf(b.writer);
-    yield* meter.forEach(this.#problem.edges.transactions, 1, () => this.#entries.push(undefined));
-    const waiting: CommitOrderedWrite[] = [];
-    for (const group of this.#problem.groups) {
-      if (meter.chargeSteps(1)) yield;
-      if (group.length < 2) continue;
-      const sorted = yield* meter.sort(group, byCommit);
-      const list: CommitOrderedWrite[] = [];
-      yield* meter.forEach(sorted.length, HEAVY_STEP_COST, (at) => {
-        const entry = { write: sorted[at] as FinalWriteWithReaders, list, at, isWaiting: false };
-        list.push(entry);
-        (this.#entries[entry.write.writer] ??= []).push(entry);
-        entry.isWaiting = this.#conflictingPredecessor(entry) !== undefined;
-        if (entry.isWaiting) waiting.push(entry);
-      });
-    }
-    this.#waiting = yield* meter.sort(waiting, (a, b) => byCommit(b.write, a.write));
+    const order = this.#order;
+    yield* order.build((write) => {
+      if (this.#conflictingPredecessor(write) !== NO_WRITE) this.#enqueueWrite(write);
+    });
+    this.#waiting = yield* this.#meter.sort(
+      this.#waiting,
+      (a, b) => order.commitPositionOf(b) - order.commitPositionOf(a),
+    );
   }
 
   #exceededLimit(): UnknownReason | undefined {
@@ -177,25 +156,22 @@ class WriteOrderSearch {
   }
 
   /** Returns the previous write to the key if the schedule does not separate it from this one. */
-  #conflictingPredecessor({
-    write,
-    list,
-    at,
-  }: CommitOrderedWrite): FinalWriteWithReaders | undefined {
-    const before = at === 0 ? undefined : list[at - 1]?.write;
-    if (before === undefined || this.#schedule.respectsWriteOrder(before, write)) return undefined;
-    return this.#isSkipped(before) || this.#isSkipped(write) ? undefined : before;
+  #conflictingPredecessor(write: number): number {
+    const before = this.#order.previous[write] as number;
+    if (before === NO_WRITE || this.#schedule.respectsWriteOrder(before, write)) return NO_WRITE;
+    return this.#isSkipped(before) || this.#isSkipped(write) ? NO_WRITE : before;
   }
 
   /** A cycle of known edges can put a commit before its start, and no claim repairs that. */
-  #isSkipped(write: FinalWriteWithReaders): boolean {
+  #isSkipped(write: number): boolean {
+    const writer = this.#problem.writes.writer[write] as number;
     return (
       this.#refutedWrites.has(write) ||
-      this.#schedule.commitPositionOf(write.writer) < this.#schedule.startPositionOf(write.writer)
+      this.#schedule.commitPositionOf(writer) < this.#schedule.startPositionOf(writer)
     );
   }
 
-  *#orderConflictingWrites(a: FinalWriteWithReaders, b: FinalWriteWithReaders): Task {
+  *#orderConflictingWrites(a: number, b: number): Task {
     const [first, second] =
       this.#rateRealTimeConflict(a, b) <= this.#rateRealTimeConflict(b, a) ? [a, b] : [b, a];
     const number = ++this.#guesses;
@@ -214,16 +190,18 @@ class WriteOrderSearch {
   }
 
   /** Rates how much real time contradicts an order. Stale reads are likelier than swapped writes. */
-  #rateRealTimeConflict(first: FinalWriteWithReaders, second: FinalWriteWithReaders): number {
-    const { invoke, complete } = this.#problem;
+  #rateRealTimeConflict(first: number, second: number): number {
+    const { invoke, complete, writes } = this.#problem;
     const isLater = (transaction: number): boolean =>
-      (invoke[transaction] as number) > (complete[second.writer] as number);
-    return isLater(first.writer) ? 2 : Number(first.readers.some(isLater));
+      (invoke[transaction] as number) > (complete[writes.writer[second] as number] as number);
+    return isLater(writes.writer[first] as number)
+      ? 2
+      : Number(writes.readers.list(first).some(isLater));
   }
 
   /**
    * Adds a claim that follows from others. If it creates a cycle, a guess was wrong. If a limit is
-   * exceeded, the claim is not added and its entry stays queued.
+   * exceeded, the claim is not added and its write stays queued.
    */
   *#addForcedClaim(forced: WriteOrderClaim): Task {
     let claim = forced;
@@ -295,33 +273,21 @@ class WriteOrderSearch {
 
   *#resortTransactionWrites(transactions: readonly number[]): Task {
     for (const transaction of transactions) {
-      for (const entry of this.#entries[transaction] ?? []) {
-        this.#resortWriteEntry(entry);
+      for (const write of this.#order.listWritesOf(transaction)) {
+        // Each write that gets a new predecessor is queued.
+        this.#enqueueWrite(this.#order.next[write] as number);
+        this.#order.moveEarlier(write);
+        this.#enqueueWrite(this.#order.next[write] as number);
+        this.#enqueueWrite(write);
         if (this.#meter.chargeSteps(1)) yield;
       }
     }
   }
 
-  /** Moves an entry to its sorted position, and queues each entry that gets a new predecessor. */
-  #resortWriteEntry(entry: CommitOrderedWrite): void {
-    const { list, write } = entry;
-    const commit = this.#schedule.commitPositionOf(write.writer);
-    this.#enqueueWriteEntry(list[entry.at + 1]);
-    while (entry.at > 0) {
-      const before = list[entry.at - 1] as CommitOrderedWrite;
-      if (this.#schedule.commitPositionOf(before.write.writer) < commit) break;
-      list[++before.at] = before;
-      list[--entry.at] = entry;
-      this.#meter.steps++;
-    }
-    this.#enqueueWriteEntry(list[entry.at + 1]);
-    this.#enqueueWriteEntry(entry);
-  }
-
-  #enqueueWriteEntry(entry: CommitOrderedWrite | undefined): void {
-    if (entry === undefined || entry.isWaiting) return;
-    entry.isWaiting = true;
-    this.#waiting.push(entry);
+  #enqueueWrite(write: number): void {
+    if (write === NO_WRITE || this.#isWaiting[write] === 1) return;
+    this.#isWaiting[write] = 1;
+    this.#waiting.push(write);
   }
 }
 

@@ -1,21 +1,23 @@
 import type { CycleEdge } from '../cycles.ts';
 import type { DependencyEdges } from '../edges.ts';
+import type { PackedLists } from '../packed-lists.ts';
 
-/** The last write of a transaction to a key. */
-export interface FinalWriteWithReaders {
-  readonly key: number;
-  readonly value: number;
-  readonly writer: number;
+/** Columns that are indexed by the number of a write. */
+export interface WriteTable {
+  /** The row of the operation in the history. */
+  readonly row: Int32Array;
+  readonly writer: Int32Array;
   /** The other transactions that read the value. */
-  readonly readers: readonly number[];
+  readonly readers: PackedLists;
 }
 
 /** The input of the write-order search: the unordered writes and their known dependencies. */
 export interface WriteOrderProblem {
   /** The dependencies that hold in every order. */
   readonly edges: DependencyEdges;
-  /** The writes of each key. */
-  readonly groups: readonly (readonly FinalWriteWithReaders[])[];
+  readonly writes: WriteTable;
+  /** For each key: the last write of each of its writers. */
+  readonly groups: PackedLists;
   /** The start and end of each transaction, used only as a search heuristic. */
   readonly invoke: Int32Array;
   readonly complete: Int32Array;
@@ -23,8 +25,9 @@ export interface WriteOrderProblem {
 
 /** The claim that one write to a key took effect before another. */
 export interface WriteOrderClaim {
-  readonly first: FinalWriteWithReaders;
-  readonly second: FinalWriteWithReaders;
+  /** Both are numbers in the `WriteTable`. */
+  readonly first: number;
+  readonly second: number;
   /** The cycle that the opposite order would create, or undefined if the claim is a guess. */
   readonly otherwise: ClaimedEdgeCycle | undefined;
   /** The ascending numbers of the guesses that the claim depends on. A guess depends on itself. */

@@ -3,7 +3,8 @@ import { mergeSessionEdges } from '../cycles.ts';
 import { WRITE_WRITE } from '../edges.ts';
 import type { EdgeCauseResolver } from '../find-cycles.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from '../task.ts';
-import type { ClaimedEdgeCycle } from './problem.ts';
+import type { ClaimedEdgeCycle, WriteTable } from './problem.ts';
+import { type TransactionHistory, writtenOrLastReadValue } from '../history.ts';
 
 /** A refutation found by the search, as edges that `verifyCycle` can replay. */
 export interface RefutationProof {
@@ -12,13 +13,18 @@ export interface RefutationProof {
   readonly cycles: number;
 }
 
-/**
- * @param stepOf - finds the operations that cause an edge that depends on no claim
- * @param rows - the history row of each transaction, if the search covered only a subgraph
- */
+/** The data that translates the edges of a search to operations. */
+export interface ProofContext {
+  readonly history: TransactionHistory;
+  readonly writes: WriteTable;
+  /** Finds the operations that cause an edge that depends on no claim. */
+  readonly stepOf: EdgeCauseResolver;
+}
+
+/** @param rows - the history row of each transaction, if the search covered only a subgraph */
 export function* buildRefutationProof(
   root: ClaimedEdgeCycle,
-  stepOf: EdgeCauseResolver,
+  { history, writes, stepOf }: ProofContext,
   meter: WorkMeter,
   rows?: readonly number[],
 ): Task<RefutationProof> {
@@ -27,6 +33,8 @@ export function* buildRefutationProof(
     if (!converted.has(cycle)) converted.set(cycle, []);
     return converted.get(cycle) as Step[];
   };
+  const valueOf = (write: number): number =>
+    writtenOrLastReadValue(history, writes.row[write] as number) as number;
   const steps = stepsOf(root);
   // The loop also visits the cycles that it adds to the map.
   for (const [cycle, target] of converted) {
@@ -38,10 +46,11 @@ export function* buildRefutationProof(
         target.push(yield* stepOf({ from, to, kind }));
         continue;
       }
-      const { key, value: before } = claim.first;
+      const key = history.key[writes.row[claim.first] as number] as number;
+      const [before, after] = [valueOf(claim.first), valueOf(claim.second)];
       const type = kind === WRITE_WRITE ? 'write-write' : 'read-write';
       const otherwise = claim.otherwise && stepsOf(claim.otherwise);
-      target.push({ type, from, to, key, before, after: claim.second.value, otherwise });
+      target.push({ type, from, to, key, before, after, otherwise });
     }
   }
   return { steps, cycles: converted.size };

@@ -13,8 +13,9 @@ import type {
   EdgeWithOrderClaim,
   ClaimedEdgeCycle,
   WriteOrderProblem,
-  FinalWriteWithReaders,
+  WriteTable,
 } from './problem.ts';
+import { KeySorter } from '../sort-by-key.ts';
 
 const IS_PLACED = 2;
 
@@ -31,6 +32,7 @@ export class TopologicalSchedule {
   /** The reversed graph, which lists the incoming edges of each node. */
   readonly #graph: Graph;
   readonly #transactions: number;
+  readonly #writes: WriteTable;
   /** 1 if each transaction has two nodes, otherwise 0. */
   readonly #shift: number;
   readonly #meter: WorkMeter;
@@ -38,12 +40,12 @@ export class TopologicalSchedule {
   readonly #nodeAt: Int32Array;
   /** The active claims, indexed by the writer of their second write. */
   readonly #claims: (WriteOrderClaim[] | undefined)[] = [];
-  /** For each node: the last traversal that reached it, and the edge that it took. */
-  readonly #walk: Float64Array;
+  /** For each node in `#reached`: its index there. The entries of other nodes are arbitrary. */
+  readonly #reachedAt: Int32Array;
+  /** For each index in `#reached`: the edge that the traversal took. */
   readonly #next: Int32Array;
   readonly #kind: Uint8Array;
   readonly #cause: (WriteOrderClaim | undefined)[] = [];
-  #walks = 0;
   /** The current traversal: its target, the nodes reached, and the number of those expanded. */
   #end = 0;
   #guessLimit = Infinity;
@@ -51,31 +53,37 @@ export class TopologicalSchedule {
   #reachedCount = 0;
   #expandedCount = 0;
 
-  private constructor(graph: Graph, transactions: number, meter: WorkMeter) {
+  private constructor(
+    graph: Graph,
+    { edges: { transactions }, writes }: WriteOrderProblem,
+    meter: WorkMeter,
+  ) {
     const { size } = graph;
     this.#graph = graph;
     this.#transactions = transactions;
+    this.#writes = writes;
+    this.#claims.length = transactions;
     this.#shift = graph.shift;
     this.#meter = meter;
     this.#position = new Int32Array(size);
     this.#nodeAt = new Int32Array(size);
-    this.#walk = new Float64Array(size);
+    this.#reachedAt = new Int32Array(size);
     this.#next = new Int32Array(size);
     this.#kind = new Uint8Array(size);
     this.#reached = new Int32Array(size);
   }
 
   static *build(
-    { edges, complete }: WriteOrderProblem,
+    problem: WriteOrderProblem,
     level: Level,
     meter: WorkMeter,
   ): Task<TopologicalSchedule> {
+    const { edges, complete } = problem;
     const { edges: kinds, usesSnapshots = false } = ISOLATION_LEVEL_RULES[level];
     const graph = yield* (usesSnapshots ? buildSnapshotGraph : buildGraph)(edges, kinds, meter);
     const reversed = yield* reverseGraph(graph, meter);
-    const schedule = new TopologicalSchedule(reversed, edges.transactions, meter);
-    yield* meter.forEach(edges.transactions, 1, () => schedule.#claims.push(undefined));
-    yield* meter.forEach(graph.size, 1, () => schedule.#cause.push(undefined));
+    const schedule = new TopologicalSchedule(reversed, problem, meter);
+    yield* meter.chargeInSlices(edges.transactions + graph.size, 1);
     yield* schedule.#sortTopologically(complete);
     return schedule;
   }
@@ -98,25 +106,27 @@ export class TopologicalSchedule {
   }
 
   /** Returns true if `second` starts after `first` commits and commits after its readers start. */
-  respectsWriteOrder(first: FinalWriteWithReaders, second: FinalWriteWithReaders): boolean {
-    this.#meter.steps += 1 + first.readers.length;
-    const commit = this.commitPositionOf(second.writer);
-    return (
-      this.commitPositionOf(first.writer) < this.startPositionOf(second.writer) &&
-      first.readers.every((reader) => this.startPositionOf(reader) <= commit)
-    );
+  respectsWriteOrder(first: number, second: number): boolean {
+    const { writer, readers } = this.#writes;
+    this.#meter.steps += 1 + readers.lengthOf(first);
+    const later = writer[second] as number;
+    if (this.commitPositionOf(writer[first] as number) >= this.startPositionOf(later)) return false;
+    const commit = this.commitPositionOf(later);
+    for (let at = readers.begin[first] as number; at < (readers.begin[first + 1] as number); at++)
+      if (this.startPositionOf(readers.items[at] as number) > commit) return false;
+    return true;
   }
 
   /** Returns the cycle that a claim would create, preferring one based on the oldest guesses. */
   *findCycleClosedByClaim(claim: WriteOrderClaim): Task<ClaimedEdgeCycle | undefined> {
     let best: ClaimedEdgeCycle | undefined;
     let guessLimit = Infinity;
-    const { writer } = claim.second;
+    const writer = this.#writes.writer[claim.second] as number;
     for (let end = writer << this.#shift; end <= this.#commitNode(writer); end++) {
       while (guessLimit > 0) {
         this.#startBackwardTraversal(claim, end, guessLimit);
         while (this.#continueTraversal()) yield;
-        if (this.#walk[end] !== this.#walks) break;
+        if (!this.#isReached(end)) break;
         best = this.#traceFoundCycle(end);
         guessLimit = 0;
         for (let i = 0; i < best.length - 1; i++) {
@@ -133,7 +143,7 @@ export class TopologicalSchedule {
    * @param onMoved - receives the transactions that moved to an earlier position, earliest first
    */
   *addClaim(claim: WriteOrderClaim, onMoved: (transactions: readonly number[]) => Task): Task {
-    const { writer } = claim.second;
+    const writer = this.#writes.writer[claim.second] as number;
     for (let end = writer << this.#shift; end <= this.#commitNode(writer); end++) {
       this.#startBackwardTraversal(claim, end, Infinity);
       while (this.#continueTraversal()) yield;
@@ -144,7 +154,7 @@ export class TopologicalSchedule {
 
   /** Deactivates a claim. No node moves, because the order still respects the remaining edges. */
   removeClaim(claim: WriteOrderClaim): void {
-    const { writer } = claim.second;
+    const writer = this.#writes.writer[claim.second] as number;
     this.#meter.steps += this.#claims[writer]?.length ?? 0;
     this.#claims[writer] = this.#claims[writer]?.filter((other) => other !== claim);
   }
@@ -164,35 +174,39 @@ export class TopologicalSchedule {
     const meter = this.#meter;
     const edge = begin.slice();
     const isSeen = new Uint8Array(size);
-    const transactions: number[] = [];
-    yield* meter.forEach(complete.length, 1, (i) => transactions.push(i));
-    const latestFirst = yield* meter.sort(
-      transactions,
-      (a, b) => (complete[b] as number) - (complete[a] as number),
-    );
-    let placed = 0;
-    const path: number[] = [];
-    // Each iteration takes the next root, follows one edge or positions one node.
-    yield* meter.forEach(complete.length + to.length + size, 1, () => {
-      const node = path.at(-1);
-      if (node === undefined) {
-        const root = latestFirst.pop();
-        if (root !== undefined && isSeen[this.#commitNode(root)] === 0) {
-          path.push(this.#commitNode(root));
-        }
-        return;
+    const sorter = new KeySorter(complete.length);
+    const roots = sorter.items;
+    yield* meter.forEachRange(complete.length, 1, (first, end) => {
+      for (let i = first; i < end; i++) {
+        roots[i] = this.#commitNode(i);
+        sorter.keys[i] = complete[i] as number;
       }
-      isSeen[node] = 1;
-      const at = edge[node] as number;
-      edge[node] = at + 1;
-      if (at === begin[node + 1]) {
-        isSeen[node] = IS_PLACED;
-        this.#setNodePosition(path.pop() as number, placed++);
-      } else if (isSeen[to[at] as number] === 0) path.push(to[at] as number);
-      else if (isSeen[to[at] as number] !== IS_PLACED) {
-        // The edge closes a cycle. It becomes a loop, which traversals ignore.
-        to[at] = node;
-        this.isAcyclic = false;
+    });
+    yield* sorter.sort(roots.length, meter);
+    const path = new Int32Array(size);
+    let [placed, rootsTaken, depth] = [0, 0, -1];
+    // Each iteration takes the next root, follows one edge or positions one node.
+    yield* meter.forEachRange(roots.length + to.length + size, 1, (first, end) => {
+      for (let step = first; step < end; step++) {
+        if (depth < 0) {
+          if (rootsTaken === roots.length) return;
+          const root = roots[rootsTaken++] as number;
+          if (isSeen[root] === 0) path[++depth] = root;
+          continue;
+        }
+        const node = path[depth] as number;
+        isSeen[node] = 1;
+        const at = (edge[node] as number)++;
+        if (at === begin[node + 1]) {
+          isSeen[node] = IS_PLACED;
+          depth--;
+          this.#setNodePosition(node, placed++);
+        } else if (isSeen[to[at] as number] === 0) path[++depth] = to[at] as number;
+        else if (isSeen[to[at] as number] !== IS_PLACED) {
+          // The edge closes a cycle. It becomes a loop, which traversals ignore.
+          to[at] = node;
+          this.isAcyclic = false;
+        }
       }
     });
     // No transaction depends on the remaining junctions.
@@ -205,13 +219,15 @@ export class TopologicalSchedule {
     const position = this.#position;
     const first = position[this.#end] as number;
     const count = this.#reachedCount;
-    const moved = this.#reached;
+    // The traversal found no cycle, so its edges are no longer needed.
+    const moved = this.#next;
     let free = first;
-    for (let i = 0; i < count; i++) free = Math.max(free, position[moved[i] as number] as number);
+    for (let i = 0; i < count; i++)
+      free = Math.max(free, position[this.#reached[i] as number] as number);
     this.#meter.steps += (free - first) >> 2;
     for (let at = free, i = count; at >= first; at--) {
       const node = this.#nodeAt[at] as number;
-      if (this.#walk[node] === this.#walks) moved[--i] = node;
+      if (this.#isReached(node)) moved[--i] = node;
       else this.#setNodePosition(node, free--);
     }
     const transactions: number[] = [];
@@ -229,7 +245,6 @@ export class TopologicalSchedule {
    * `guessLimit` on.
    */
   #startBackwardTraversal(claim: WriteOrderClaim, end: number, guessLimit: number): void {
-    this.#walks++;
     this.#end = end;
     this.#guessLimit = guessLimit;
     this.#reachedCount = this.#expandedCount = 0;
@@ -239,7 +254,7 @@ export class TopologicalSchedule {
   /** Continues the traversal. Returns true if it was suspended at the end of a slice. */
   #continueTraversal(): boolean {
     const { begin, to, kind } = this.#graph;
-    while (this.#expandedCount < this.#reachedCount && this.#walk[this.#end] !== this.#walks) {
+    while (this.#expandedCount < this.#reachedCount && !this.#isReached(this.#end)) {
       const node = this.#reached[this.#expandedCount++] as number;
       for (let edge = begin[node] as number; edge < (begin[node + 1] as number); edge++) {
         const before = to[edge] as number;
@@ -262,11 +277,14 @@ export class TopologicalSchedule {
   #followClaimEdges(claim: WriteOrderClaim, node: number): void {
     const shift = this.#shift;
     const { first, second } = claim;
+    const { writer, readers } = this.#writes;
     if ((node & shift) === 0)
-      this.#markNodeReached(this.#commitNode(first.writer), node, WRITE_WRITE, claim);
+      this.#markNodeReached(this.#commitNode(writer[first] as number), node, WRITE_WRITE, claim);
     if ((node & shift) !== shift) return;
-    for (const reader of first.readers) {
-      if (reader !== second.writer) this.#markNodeReached(reader << shift, node, READ_WRITE, claim);
+    for (let at = readers.begin[first] as number; at < (readers.begin[first + 1] as number); at++) {
+      const reader = readers.items[at] as number;
+      if (reader !== writer[second])
+        this.#markNodeReached(reader << shift, node, READ_WRITE, claim);
     }
   }
 
@@ -279,12 +297,18 @@ export class TopologicalSchedule {
     this.#meter.steps++;
     const position = this.#position;
     if ((position[node] as number) < (position[this.#end] as number)) return;
-    if (this.#walk[node] === this.#walks) return;
-    this.#walk[node] = this.#walks;
-    this.#next[node] = next;
-    this.#kind[node] = kind;
-    this.#cause[node] = cause;
-    this.#reached[this.#reachedCount++] = node;
+    if (this.#isReached(node)) return;
+    const at = this.#reachedCount++;
+    this.#reachedAt[node] = at;
+    this.#reached[at] = node;
+    this.#next[at] = next;
+    this.#kind[at] = kind;
+    this.#cause[at] = cause;
+  }
+
+  #isReached(node: number): boolean {
+    const at = this.#reachedAt[node] as number;
+    return at < this.#reachedCount && this.#reached[at] === node;
   }
 
   /** Returns the cycle that the last traversal found. Its last edge belongs to the new claim. */
@@ -293,8 +317,9 @@ export class TopologicalSchedule {
     let from = end >> this.#shift;
     let node = end;
     do {
-      const [kind, claim] = [this.#kind[node] as number, this.#cause[node]];
-      node = this.#next[node] as number;
+      const at = this.#reachedAt[node] as number;
+      const [kind, claim] = [this.#kind[at] as number, this.#cause[at]];
+      node = this.#next[at] as number;
       const to = node >> this.#shift;
       if (kind === START_TO_COMMIT_EDGE || to >= this.#transactions) continue;
       links.push({ from, to, kind, claim });

@@ -68,7 +68,7 @@ export function markOrderOfReads(
   const indexes = new Map<string, number>();
   const contains = (row: number, value: number): boolean => {
     const id = `${version[row]} ${value}`;
-    const at = indexes.get(id) ?? versions[version[row] as number]?.values.indexOf(value) ?? -1;
+    const at = indexes.get(id) ?? versions.at(version[row] as number)?.values.indexOf(value) ?? -1;
     indexes.set(id, at);
     return at >= 0 && at < (detail[row] as number);
   };

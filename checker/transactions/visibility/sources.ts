@@ -2,7 +2,7 @@ import type { CheckContext } from '../context.ts';
 import { ABORTED, COMMITTED, writtenOrLastReadValue } from '../history.ts';
 import type { AppendOrders } from '../lists/orders.ts';
 import { forEachOperation } from '../operations.ts';
-import type { RegisterObservations } from '../registers/dependencies.ts';
+import type { RegisterObservations } from '../registers/observations.ts';
 import type { Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
 

@@ -70,8 +70,8 @@ export async function convertToTransactions(
   read: LoadedHistory,
   guard: ReadHistoryOptions['guard'] = (work) => work(),
 ): Promise<TransactionReadResult | ConversionError> {
-  const { transactionsOf } = await import('../../../checker/index.ts');
-  const history = guard(() => transactionsOf(read));
+  const { convertColumns } = await import('../../../checker/internal.ts');
+  const history = guard(() => convertColumns(read));
   const { isTorn, isWhole, remarks, fields } = read;
   return 'message' in history ? history : { history, isTorn, isWhole, remarks, fields };
 }

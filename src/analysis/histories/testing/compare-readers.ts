@@ -4,13 +4,15 @@ import {
   describeTransaction,
   type Json,
   Table,
-  type TransactionHistory,
   transactionsOf,
 } from '../../../../checker/index.ts';
 import { SessionAssigner } from '../../../../checker/sessions.ts';
 import { canonicalJson } from '../../../../checker/history/json.ts';
 import { ABORTED } from '../../../../checker/transactions/history.ts';
-import { FastTransactionReader } from '../../../../checker/transactions/index.ts';
+import {
+  FastTransactionReader,
+  type TransactionHistory,
+} from '../../../../checker/transactions/index.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
 import { usageError } from '../../../lib/failure-message.ts';
 import { type ByteSource, byteSourceFromStream, decodeLeadingBytes } from '../byte-source.ts';

@@ -1,6 +1,9 @@
 import { setImmediate } from 'node:timers/promises';
-import type { IsolationResult, TransactionHistory } from '../../../../checker/index.ts';
-import { judgeIsolationInSlices } from '../../../../checker/transactions/index.ts';
+import type { IsolationResult } from '../../../../checker/index.ts';
+import {
+  judgeIsolationInSlices,
+  type TransactionHistory,
+} from '../../../../checker/transactions/index.ts';
 import { notTransactionsError } from '../../histories/transactions.ts';
 import { type AnalysisBudget, YIELD_INTERVAL_NS } from '../analysis-budget.ts';
 import type { IsolationRequirement } from './verdict.ts';

@@ -20,15 +20,14 @@ import { usageError } from '../../../lib/failure-message.ts';
 export type ZeroReadMeaning = 'absent' | 'value' | 'unstated' | 'mixed';
 
 export function inferZeroMeaning(history: DecodableTransactionHistory): ZeroReadMeaning {
-  const { appended, detail, key, version, versions } = history;
+  const { appended, detail, key, version } = history;
   const [written, read] = [new Set<number>(), new Set<number>()];
   const hasNil = hasNilRead(history);
   for (let row = 0; row < version.length; row++) {
     const its = version[row] as number;
     if (its === WRITE_VERSION_MARKER) {
       if (appended[detail[row] as number] === 0) written.add(key[row] as number);
-    } else if (its >= 0 && detail[row] !== 0 && versions[its]?.values[0] === 0)
-      read.add(key[row] as number);
+    } else if (writtenOrLastReadValue(history, row) === 0) read.add(key[row] as number);
   }
   if (read.isSubsetOf(written)) {
     if (hasNil) return 'value';

@@ -82,7 +82,7 @@ function listArguments({ size, functions, f, input, values }: Columns): readonly
 export function listTransactionValues({ read: { history } }: LoadedTransactions): RecordedValues {
   const { values, appended, versions, hasRegisters = false } = history;
   const written = hasRegisters ? appended : [];
-  const ids = hasRegisters ? versions.flatMap((one) => one.values) : [];
+  const ids = hasRegisters ? [...versions].flatMap((one) => one.values) : [];
   const decode = (all: Iterable<number>): readonly Json[] =>
     Array.from(all, (id) => values.value(id));
   const unwritten = findUnwrittenIds(ids, written);
