@@ -149,10 +149,7 @@ class ComponentSearch {
     const state = this.#state;
     const path = this.#path;
     for (let left = steps; left > 0; left--) {
-      if (this.#top < 0) {
-        while (state[this.#root] !== 0) this.#root++;
-        this.#enter(this.#root);
-      }
+      if (this.#top < 0) this.#enterNextRoot();
       const top = this.#top;
       const node = path[top] as number;
       const edge = (path[top + 1] as number)++;
@@ -165,10 +162,8 @@ class ComponentSearch {
         continue;
       }
       this.#top = top - 3;
-      if (low === state[node]) {
-        while (this.#opened >= low) state[this.#open[--this.#opened] as number] = ~this.#components;
-        this.#components++;
-      } else if (low < (path[top - 1] as number)) path[top - 1] = low;
+      if (low === state[node]) this.#closeComponent(low);
+      else if (low < (path[top - 1] as number)) path[top - 1] = low;
     }
   }
 
@@ -177,6 +172,16 @@ class ComponentSearch {
     const state = this.#state;
     for (let node = 0; node < state.length; node++) state[node] = ~(state[node] as number);
     return state;
+  }
+
+  #enterNextRoot(): void {
+    while (this.#state[this.#root] !== 0) this.#root++;
+    this.#enter(this.#root);
+  }
+
+  #closeComponent(position: number): void {
+    const state = ~this.#components++;
+    while (this.#opened >= position) this.#state[this.#open[--this.#opened] as number] = state;
   }
 
   #enter(node: number): void {

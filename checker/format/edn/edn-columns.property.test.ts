@@ -40,7 +40,15 @@ test('the EDN fast path matches the general reader on valid and corrupted input'
     fc.property(
       fc.record({
         seed: fc.nat(),
-        model: fc.constantFrom('register', 'cas-register', 'kv', 'queue', 'set'),
+        model: fc.constantFrom(
+          'register',
+          'cas-register',
+          'kv',
+          'queue',
+          'set',
+          'multi-register',
+          'txn-kv',
+        ),
         isJepsen: fc.boolean(),
         isVector: fc.boolean(),
         nil: fc.constantFrom('absent' as const, 'unknown' as const, undefined),

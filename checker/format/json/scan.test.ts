@@ -32,6 +32,7 @@ test.each([
   ['spaces after colons and commas', OK.replaceAll(/[:,]/g, '$& ')],
   ['carriage returns', OK.replace('\n', '\r\n')],
   ['a set that was read', OK.replace('null', '[1,2,3, "a" ,null,true,[],[4,[5]]]')],
+  ['objects', OK.replace('null', '{"a":-1.5, "b" : [{}],"c":{"d":1700000000000}}')],
   ['large and negative integers', OK.replace('null', '-123456789012345')],
   [
     'every field, in any order',
@@ -58,7 +59,7 @@ test.each([
   ['escapes', OK.replace('null', '"\\n"')],
   ['characters beyond ASCII', OK.replace('null', '"ü"')],
   ['fractions', OK.replace('null', '0.5')],
-  ['objects', OK.replace('null', '{"a":1}')],
+  ['a repeated member name', OK.replace('null', '{"a":1,"a":2}')],
   ['a field whose name has an escape', OK.replace('{', '{"l\\u0061ter":1,')],
   ['an unknown field that is not ASCII', OK.replace('{', '{"later":"ü",')],
   ['a duplicate field', OK.replace('{', '{"f":"write",')],
