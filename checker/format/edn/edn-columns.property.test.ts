@@ -4,13 +4,18 @@ import { propertyTestRuns } from '../../testing/runs.ts';
 import { simulateEvents } from '../../testing/simulate.ts';
 import { Table } from '../../history/table.ts';
 import type { HistoryEvent } from '../../history/history.ts';
-import { openColumns } from '../column-reader.ts';
+import { openColumns, openGeneralReader } from '../column-reader.ts';
 import type { ReadOptions } from '../formats.ts';
 import { writeEdn, writeEdnLine } from './edn-writer.ts';
 
 /** Reads the bytes in chunks and returns the operations with their lines, or the error. */
-function columnsOf(bytes: Uint8Array, options: ReadOptions, offsets: readonly number[]): unknown {
-  const reader = openColumns('edn', options);
+function columnsOf(
+  bytes: Uint8Array,
+  options: ReadOptions,
+  offsets: readonly number[],
+  open: typeof openGeneralReader = openColumns,
+): unknown {
+  const reader = open('edn', options, {});
   const ends = [...offsets.map((offset) => offset % (bytes.length + 1)), bytes.length];
   ends.sort((a, b) => a - b);
   for (const [i, end] of ends.entries()) {
@@ -96,8 +101,7 @@ test('the EDN fast path matches the general reader on valid and corrupted input'
           isIndependent: isTuple,
         };
         const read = columnsOf(bytes, options, offsets);
-        // An empty mapping disables the fast path.
-        expect(read).toEqual(columnsOf(bytes, { ...options, mapping: {} }, []));
+        expect(read).toEqual(columnsOf(bytes, options, [], openGeneralReader));
         if (typeof read === 'object' && read !== null && 'operations' in read) histories++;
         else errors++;
       },
@@ -141,7 +145,7 @@ test('the EDN fast path matches the general reader on similar keys and reused pr
         .join('');
       const bytes = new TextEncoder().encode(text);
       const read = columnsOf(bytes, { isIndependent }, []);
-      expect(read).toEqual(columnsOf(bytes, { isIndependent, mapping: {} }, []));
+      expect(read).toEqual(columnsOf(bytes, { isIndependent }, [], openGeneralReader));
       if (typeof read === 'object' && read !== null && 'operations' in read) histories++;
     }),
     { numRuns: propertyTestRuns(1000) },
