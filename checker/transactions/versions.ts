@@ -81,12 +81,14 @@ export interface HistoryWithVersionArray extends TransactionHistory {
 /** Gives a history the array of versions that the library promises. It is built on first use. */
 export function withVersionArray<T extends TransactionHistory>(
   history: T,
-): Omit<T, 'versions'> & HistoryWithVersionArray {
+): Omit<T, 'versions'> & Pick<HistoryWithVersionArray, 'versions'> {
+  const { versions, ...rest } = history;
+  if (Array.isArray(versions)) return { ...rest, versions };
   let all: readonly ListVersion[] | undefined;
   return {
-    ...history,
+    ...rest,
     get versions() {
-      return (all ??= [...history.versions]);
+      return (all ??= [...versions]);
     },
   };
 }
