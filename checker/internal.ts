@@ -2,6 +2,7 @@
 export { findSmallWitness, SMALL_HISTORY_OPS_MAX } from './engines/small-search.ts';
 export { canUseStrictReader } from './format/column-reader.ts';
 export { SET_READ_MESSAGE } from './format/edn/set-reads.ts';
+export type { EntryObserver, ObservedEntry } from './format/entry-observer.ts';
 export { isStrictJsonl } from './format/strict-jsonl.ts';
 export { formatValue } from './format/entries.ts';
 export {
@@ -37,8 +38,8 @@ export { NULL_VALUE_ID } from './history/values.ts';
 export { strictMultiRegister } from './models/multi-register.ts';
 export { ABSENT_KEY_RESULT } from './models/register.ts';
 export { followsInSession, withProcessPerSession } from './sessions.ts';
-export { canonicalJson, asArrayOrEmpty, asObjectOrEmpty } from './history/json.ts';
-export type { ConversionError } from './transactions/from-columns.ts';
+export { canonicalJson, asArrayOrEmpty, asObjectOrEmpty, sameJson } from './history/json.ts';
+export { type ConversionError, convertColumns } from './transactions/from-columns.ts';
 export { copyAsJson } from './history/non-json.ts';
 export { createObjectNamer } from './models/object-names.ts';
 export { toStrictModel } from './models/strict-model.ts';

@@ -237,7 +237,10 @@ export class Table {
 
   /** Returns all rows as new Operation objects. */
   operations(): Operation[] {
-    return Array.from({ length: this.size }, (_, row) => this.operation(row));
+    const cursor = new Cursor(this.columns);
+    const operations: Operation[] = [];
+    for (let row = 0; row < this.size; row++) operations.push(cursor.at(row).copy());
+    return operations;
   }
 
   /**
@@ -375,10 +378,22 @@ export class Cursor implements Operation {
 
   /** Returns an independent copy of the current row. */
   copy(): Operation {
-    const { id, process, f, key, input, output, outcome, applied, invoke } = this;
-    const { return: returned, invokeTime, returnTime, node, servedBy } = this;
-    const times = { invoke, return: returned, invokeTime, returnTime };
-    return { id, process, f, key, input, output, outcome, applied, ...times, node, servedBy };
+    return {
+      id: this.id,
+      process: this.process,
+      f: this.f,
+      key: this.key,
+      input: this.input,
+      output: this.output,
+      outcome: this.outcome,
+      applied: this.applied,
+      invoke: this.invoke,
+      return: this.return,
+      invokeTime: this.invokeTime,
+      returnTime: this.returnTime,
+      node: this.node,
+      servedBy: this.servedBy,
+    };
   }
 
   get id(): number {
