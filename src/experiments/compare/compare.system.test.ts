@@ -46,23 +46,23 @@ test('gong compare --dry-run prints the variants and the deciding metric', async
 });
 
 test.for([
-  ['a built-in target', FSYNC, /method +simultaneous$/m],
-  ['--sequential', [...FSYNC, '--sequential'], /method +sequential$/m],
-  ['faults', [...FSYNC, '--nemesis', 'kill'], /method +sequential, because the runs have faults/],
+  ['a built-in target', FSYNC, /method: simultaneous$/m],
+  ['--sequential', [...FSYNC, '--sequential'], /method: sequential$/m],
+  ['faults', [...FSYNC, '--nemesis', 'kill'], /method: sequential, because the runs have faults/],
   [
     'different rates',
     ['--variant', 'a: --rate 5/s', '--variant', 'b: --rate 9/s'],
-    /method +sequential, because/,
+    /method: sequential, because/,
   ],
   [
     'a target file',
     [...FLAWED_RUN_ARGS, '--set', 'x=1', '--set', 'x=2'],
-    /method +sequential, because .* fixed ports/,
+    /method: sequential, because .* fixed ports/,
   ],
   [
     'two lists of endpoints',
     ['--endpoints', 'http://127.0.0.1:1', '--endpoints', 'http://127.0.0.1:2'],
-    /method +simultaneous$/m,
+    /method: simultaneous$/m,
   ],
   ['--simultaneous and faults', [...FSYNC, '--nemesis', 'kill', '--simultaneous'], /GONG-E353/],
 ] as const)('gong compare chooses the method for %s', async ([, args, expected]) => {

@@ -95,9 +95,7 @@ export const tuningPostgres: Scenario = {
         await writeFile(path.join(directory, 'write.sql'), script);
         await runPeer('-U gong -i -q -s 10 gong');
         return Number(
-          /^tps = ([\d.]+)/m.exec(
-            await runPeer('-U gong -n -c 16 -T 6 -f write.sql gong'),
-          )?.[1],
+          /^tps = ([\d.]+)/m.exec(await runPeer('-U gong -n -c 16 -T 6 -f write.sql gong'))?.[1],
         );
       },
     }),
