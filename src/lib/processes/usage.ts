@@ -94,9 +94,11 @@ export function readUsage(pids: readonly number[]): ProcessUsage | undefined {
   let privateBytes = 0;
   let sharedBytes = 0;
   const threadSeconds = new Map<string, number>();
+  const remaining: number[] = [];
   for (const pid of pids) {
     try {
       const stat = readStatFields(`/proc/${pid}/stat`);
+      remaining.push(pid);
       cpuSeconds += ownCpuSeconds(stat) + childCpuSeconds(stat);
       const status = readFileSync(`/proc/${pid}/status`, 'utf8');
       const resident = parseStatusBytes(status, /^VmRSS:\s+(\d+) kB/m) ?? 0;
@@ -115,6 +117,8 @@ export function readUsage(pids: readonly number[]): ProcessUsage | undefined {
       // The process or thread has exited in the meantime.
     }
   }
+  // The CPU time of an exited child moves to its parent, which may have been read before that.
+  if (remaining.length < pids.length) return readUsage(remaining);
   const memoryBytes = privateBytes + sharedBytes;
   return memoryBytes === 0 ? undefined : { cpuSeconds, threadSeconds, memoryBytes };
 }
