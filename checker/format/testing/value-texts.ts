@@ -50,8 +50,8 @@ export class ValueTextGenerator {
   }
 
   join(elements: readonly string[]): string {
-    const usual = this.#isEdn ? [' ', ' ', ', '] : [',', ',', ', ', ' , '];
-    const text = elements.join(this.pick(this.#isOdd() ? ['', ' ', ',,', '\t'] : usual));
+    const ordinary = this.#isEdn ? [' ', ' ', ', '] : [',', ',', ', ', ' , '];
+    const text = elements.join(this.pick(this.#isOdd() ? ['', ' ', ',,', '\t'] : ordinary));
     return this.#isOdd() ? `${text},` : text;
   }
 

@@ -906,6 +906,9 @@ export const ERROR_TEXTS: ErrorTexts = {
     'a comparison with the load of a benchmark has an option that only runs take, such as faults',
     'remove that option, or the options that select the load',
   ],
-  E984: ['a comparison has several mixes or several numbers of connections'],
+  E984: [
+    'a comparison has several mixes or several numbers of connections',
+    'for example --operations read:80+update:20 --connections 32; repeat the command for another load',
+  ],
   E970: ['this machine cannot trace nodes, which clock faults need', 'run gong doctor'],
 };
