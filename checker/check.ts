@@ -2,7 +2,7 @@ import { decideWithBestEngine } from './engines/auto.ts';
 import type { Decision } from './engines/decision.ts';
 import { runToCompletion, withGrace, within, type Step } from './engines/run.ts';
 import { unknownDecision } from './engines/wgl/slots.ts';
-import { verifyInSlices } from './evidence/verify-witness.ts';
+import { requireRepeatableSteps, verifyInSlices } from './evidence/verify-witness.ts';
 import { collectEvidence } from './evidence/collect.ts';
 import { rowsToIds } from './evidence/stuck.ts';
 import type { Operation } from './history/history.ts';
@@ -131,14 +131,14 @@ function* confirmOrder(
   model: Model,
   budget: Budget,
 ): Generator<Step, Decision> {
-  if (decided.type !== 'linearizable' || decided.needsReplay !== true) return decided;
+  if (decided.type !== 'linearizable') return decided;
+  if (decided.needsReplay !== true && model.isMutated === undefined) return decided;
   const witness = rowsToIds(table, decided.order);
   const replayed = yield* within(withGrace(budget), verifyInSlices(table, model, witness));
   if (replayed === undefined) return unknownDecision('time');
   if (replayed.result === undefined) return decided;
-  throw new Error(
-    `the witness does not replay; test the model with checkModel: ${replayed.result}`,
-  );
+  requireRepeatableSteps(model, replayed.result);
+  throw new Error(`the witness does not replay: ${replayed.result}`);
 }
 
 function countCompletionsBefore(table: Table, rank: number): number {

@@ -42,6 +42,7 @@ export { canonicalJson, asArrayOrEmpty, asObjectOrEmpty, sameJson } from './hist
 export { type ConversionError, convertColumns } from './transactions/from-columns.ts';
 export { copyAsJson } from './history/non-json.ts';
 export { createObjectNamer } from './models/object-names.ts';
+export { requireRepeatableSteps } from './evidence/verify-witness.ts';
 export { toStrictModel } from './models/strict-model.ts';
 export { startDefaultBudget } from './api/default-budget.ts';
 export { failedRowsOfKey } from './history/failed.ts';

@@ -30,6 +30,7 @@ export class MeteredModel implements StepMeter {
   /** The number of steps and outcomes so far. It does not depend on the machine. */
   work = 0;
   possibleStates = 1;
+  retainedBytes = 0;
 
   constructor(model: Model, budget: EngineBudget) {
     this.model = model;
@@ -47,7 +48,10 @@ export class MeteredModel implements StepMeter {
     if (this.work < this.#nextCheck) return;
     this.#nextCheck = this.work + WORK_PER_DEADLINE_CHECK;
     const budget = this.#budget;
-    if (bytes > Math.max(budget.memoryBytesMax / 4, STATE_BYTES_ALWAYS_ALLOWED))
+    if (
+      bytes > Math.max(budget.memoryBytesMax / 4, STATE_BYTES_ALWAYS_ALLOWED) ||
+      this.retainedBytes > Math.max(budget.memoryBytesMax / 2, STATE_BYTES_ALWAYS_ALLOWED)
+    )
       throw new BudgetExceededError('memory');
     if (budget.evidence?.isOverdue() ?? budget.now() >= budget.deadlineNs)
       throw new BudgetExceededError('time');

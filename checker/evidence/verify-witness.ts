@@ -3,6 +3,7 @@ import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import { createReplay } from '../models/replay.ts';
 import { Cursor, Table } from '../history/table.ts';
+import { ModelFault } from '../models/own-model-contract.ts';
 
 /** The steps of a custom model, or of one that copies a large state, may take milliseconds. */
 export function countReplayedOpsPerYield(model: Model): number {
@@ -77,4 +78,13 @@ export function* verifyInSlices(
   return missing < 0
     ? undefined
     : `operation ${table.id(missing)} completed but is missing from the witness`;
+}
+
+/** @throws ModelFault if the replay of a search's own witness found a defect, and the model is custom */
+export function requireRepeatableSteps(model: Model, defect: string | undefined): void {
+  if (defect === undefined || model.isMutated === undefined) return;
+  throw new ModelFault(
+    `step mutates its state or depends on more than its arguments, so the witness does not replay: ${defect}`,
+    undefined,
+  );
 }

@@ -10,6 +10,7 @@ import { formatKeySuffix, formatTruncatedValue } from './register.ts';
 import { serializeValue } from './value-text.ts';
 import {
   ModelFault,
+  MUTATION_MESSAGE,
   type Call,
   type ModelWatch,
   type Outcome,
@@ -17,6 +18,8 @@ import {
 } from './own-model-contract.ts';
 import { describeAssertion, isFailedAssertion } from './assertions.ts';
 import { describeDifference } from './difference.ts';
+import { createStateCodec, type StateCodec } from './state-codec.ts';
+import { callWithSharedValue } from './shared-values.ts';
 
 const COMPARISON_LENGTH_MAX = 100;
 
@@ -74,7 +77,7 @@ export class ModelRunner<State> {
     meter?.count(0, 0);
     const outcome = this.#listOutcomes(state, operation)[0];
     return outcome !== undefined && this.#matches(outcome, operation)
-      ? this.#accept(outcome, state, operation)
+      ? this.#accept(outcome, state, operation, meter)
       : REJECTED;
   }
 
@@ -86,11 +89,13 @@ export class ModelRunner<State> {
   ): Json | typeof REJECTED {
     const unchanged: Json[] = [];
     let changed: StateSet | undefined;
+    // A replay uses each state once, so a mutation harms it only through parts that states share.
+    const isAudited = meter === undefined && states.length > 1;
     for (const state of states) {
       let accepted = 0;
-      for (const outcome of this.#listOutcomes(state, operation)) {
+      for (const outcome of this.#listOutcomes(state, operation, isAudited)) {
         if (!this.#matches(outcome, operation)) continue;
-        const after = this.#accept(outcome, state, operation);
+        const after = this.#accept(outcome, state, operation, meter);
         accepted++;
         if (after !== state) (changed ??= new StateSet()).add(after);
         else if (unchanged.at(-1) !== state) unchanged.push(state);
@@ -118,19 +123,25 @@ export class ModelRunner<State> {
     return this.#own.seesOutput === true && operation.outcome === 'ok';
   }
 
-  #listOutcomes(encoded: Json, operation: Operation): readonly Outcome<State>[] {
+  #listOutcomes(encoded: Json, operation: Operation, isAudited = false): readonly Outcome<State>[] {
     const state = this.states.decode(encoded);
     const hasOutput = this.#seesOutputOf(operation);
     let steps = this.#stepsByFunction.get(operation.f);
     if (steps === undefined) this.#stepsByFunction.set(operation.f, (steps = { count: 0 }));
-    return ++steps.count <= FIRST_AUDITED_STEPS || steps.count % STEPS_PER_AUDIT === 0
+    return isAudited || ++steps.count <= FIRST_AUDITED_STEPS || steps.count % STEPS_PER_AUDIT === 0
       ? this.#audit(state, operation, hasOutput)
       : this.#callStep(state, operation, hasOutput);
   }
 
   #callStep(state: State, operation: Operation, hasOutput: boolean): readonly Outcome<State>[] {
     const outcomes = this.guard(operation, 'step', (call) =>
-      this.#own.step(state, hasOutput ? { ...call, output: operation.output } : call),
+      callWithSharedValue(call.input, (input) =>
+        hasOutput
+          ? callWithSharedValue(operation.output, (output) =>
+              this.#own.step(state, { ...call, input, output }),
+            )
+          : this.#own.step(state, input === call.input ? call : { ...call, input }),
+      ),
     );
     const wrong = validateStepResult(outcomes, this.isDeterministic);
     if (wrong !== undefined) throw new ModelFault(`step ${wrong}`, operation);
@@ -153,8 +164,7 @@ export class ModelRunner<State> {
     const before = fingerprint();
     const outcomes = this.#callStep(state, operation, hasOutput);
     for (const outcome of outcomes) this.#validate(outcome.state, undefined, operation);
-    if (!Object.is(fingerprint(), before))
-      throw new ModelFault('step mutates its state: return a changed copy instead', operation);
+    if (!Object.is(fingerprint(), before)) throw new ModelFault(MUTATION_MESSAGE, operation);
     const hasEffect = hasOutput && outcomes.some((outcome) => outcome.state !== state);
     if (hasEffect && this.#callStep(state, operation, false).length === 0)
       throw new ModelFault(
@@ -171,11 +181,16 @@ export class ModelRunner<State> {
   }
 
   /** Validates and encodes the state of an outcome that matches the response. */
-  #accept({ state: next }: Outcome<State>, encoded: Json, operation: Operation): Json {
+  #accept(
+    { state: next }: Outcome<State>,
+    encoded: Json,
+    operation: Operation,
+    meter: StepMeter | undefined,
+  ): Json {
     const state = this.states.decode(encoded);
     if (next === state) return encoded;
     this.#validate(next, state, operation);
-    const after = this.states.encode(next);
+    const after = this.states.encode(next, state, meter);
     if (!this.isReadOnly(operation)) return after;
     if (sameJson(after, encoded)) return encoded;
     throw new ModelFault('step changes the state, although isReadOnly returns true', operation);
@@ -207,7 +222,7 @@ function matchesResponse(outcome: Outcome<unknown>, operation: Operation): boole
 function applyPredicate(predicate: (output: Json) => boolean, response: Json): boolean | string {
   let matches: unknown;
   try {
-    matches = predicate(response);
+    matches = callWithSharedValue(response, predicate);
   } catch (error) {
     if (!isFailedAssertion(error)) throw error;
     return describeAssertion(error);
@@ -281,36 +296,4 @@ export function validateStepResult(results: unknown, isDeterministic: boolean): 
   return results.length > 1 && isDeterministic
     ? `returns ${results.length} outcomes, but isNondeterministic is not set`
     : undefined;
-}
-
-/** Encodes states for the engines: unchanged, or as numbers if the model defines equality. */
-interface StateCodec<State> {
-  encode(state: State): Json;
-  decode(state: Json): State;
-  toDisplayValue(state: Json): Json;
-}
-
-function createStateCodec<State>(own: OwnModel<State>): StateCodec<State> {
-  if (own.equal === undefined && own.hash === undefined) {
-    const same = (state: unknown): never => state as never;
-    return { encode: same, decode: same, toDisplayValue: same };
-  }
-  if (own.equal === undefined || own.hash === undefined) {
-    throw new ModelFault('equal and hash must be defined together', undefined);
-  }
-  const hashOf = (state: State): string | number => own.hash?.(state) ?? '';
-  const all: State[] = [];
-  const byHash = new Map<string | number, number[]>();
-  return {
-    encode(state) {
-      const text = hashOf(state);
-      const same = byHash.get(text) ?? [];
-      const known = same.find((number) => own.equal?.(all[number] as State, state));
-      if (known !== undefined) return known;
-      byHash.set(text, [...same, all.length]);
-      return all.push(state) - 1;
-    },
-    decode: (number) => all[number as number] as State,
-    toDisplayValue: (number) => String(hashOf(all[number as number] as State)),
-  };
 }

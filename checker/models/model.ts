@@ -75,6 +75,11 @@ export interface Model {
    * crashed dequeue on an empty queue.
    */
   step(state: Json, operation: Operation, meter?: StepMeter): Json | typeof REJECTED;
+  /**
+   * Present if user code runs the steps. Returns whether that code has changed a state that the model
+   * keeps: the initial state, or one that a number stands for.
+   */
+  isMutated?(state: Json): boolean;
   /** Whether the operation never changes the state, so that it can be dropped if it crashed. */
   isReadOnly(operation: Operation): boolean;
   /**
@@ -121,6 +126,8 @@ export interface Model {
 export interface StepMeter {
   /** The number of states in which the object may be after the step. The model sets it. */
   possibleStates: number;
+  /** The size of the states that the model itself keeps. The model adds to it. */
+  retainedBytes: number;
   /**
    * Counts outcomes, and throws to abort the step.
    *

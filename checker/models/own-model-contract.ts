@@ -71,6 +71,8 @@ export interface OwnModel<State, F extends string = string> {
   readonly seesOutput?: boolean;
 }
 
+export const MUTATION_MESSAGE = 'step mutates its state: return a changed copy instead';
+
 /** Thrown when a custom model throws or breaks its contract. */
 export class ModelFault extends Error {
   override readonly name = 'ModelFault';

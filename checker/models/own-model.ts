@@ -15,10 +15,10 @@ const NO_OP_WATCHDOG: ModelWatch = { enter: () => undefined, leave: () => undefi
  * if the custom model misbehaves.
  */
 export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_WATCHDOG): Model {
-  const runner = new ModelRunner(own, watch);
-  const { states, isDeterministic } = runner;
   const initialProblem = validateState(own, own.initial);
   if (initialProblem !== undefined) throw new ModelFault(initialProblem, undefined);
+  const runner = new ModelRunner(own, watch);
+  const { states, isDeterministic } = runner;
   const display = (state: Json): Json => states.toDisplayValue(state);
   const possibleStates = (state: Json): readonly Json[] =>
     isDeterministic ? [state] : sortByText(state as readonly Json[], display);
@@ -39,6 +39,10 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_W
     step: isDeterministic
       ? (state, operation, meter) => runner.stepState(state, operation, meter)
       : (state, operation, meter) => runner.stepStates(state as readonly Json[], operation, meter),
+    isMutated: (state) =>
+      isDeterministic
+        ? states.isMutated(state)
+        : (state as readonly Json[]).some((one) => states.isMutated(one)),
     // In a nondeterministic model, a completed read narrows the set of possible states.
     isReadOnly: (operation) =>
       (isDeterministic || operation.outcome === 'info') && runner.isReadOnly(operation),

@@ -119,6 +119,9 @@ export class SearchPortfolio {
       const before = meter.work + search.visitedConfigurationCount;
       const result = search.runSteps(EXHAUSTIVE_STEPS_PER_SLICE / parts);
       if (result?.type === 'unknown') throw new BudgetExceededError('memory');
+      // Checking every step for mutations is too slow, but a refutation must not rest on one.
+      if (result?.type === 'not-linearizable' && this.#budget.evidence === undefined)
+        problem.space?.requireUnchanged();
       if (result !== undefined) return searchResultToDecision(problem, search, result);
       work +=
         meter.work +

@@ -50,6 +50,8 @@ export interface DiscoveredStateStore {
   readonly bytesVisited: number;
   /** Discards all states except `live`, and writes their new numbers back into that array. */
   retainOnly(live: Int32Array): void;
+  /** @throws ModelFault if a custom model has changed a state in place */
+  requireUnchanged(): void;
 }
 
 /** The states that each operation requires, forbids and produces. */
@@ -304,7 +306,9 @@ export function* compileGenericModel(
       get bytesVisited() {
         return bytesVisited;
       },
+      requireUnchanged: () => states.requireUnchanged(model),
       retainOnly(live) {
+        states.requireUnchanged(model);
         const old = states;
         states = new StateInterner();
         known.clear();

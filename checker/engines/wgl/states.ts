@@ -1,6 +1,8 @@
 import type { Json } from '../../history/history.ts';
 import { sameJson } from '../../history/json.ts';
 import { mixHash, StateDigest } from '../../models/state-digest.ts';
+import type { Model } from '../../models/model.ts';
+import { ModelFault, MUTATION_MESSAGE } from '../../models/own-model-contract.ts';
 
 /**
  * Interns the states of an object as numbers from 0. Two states get the same number iff they are
@@ -38,7 +40,7 @@ export class StateInterner {
       return this.#addState(value, 0, 48 + value.length);
     }
     const digest = new StateDigest(value);
-    const hash = mixHash(0x5be0cd19, digest.hash);
+    const hash = toSlotHash(digest);
     let slot = hash & (this.#table.length - 1);
     for (;;) {
       const found = (this.#table[slot] as number) - 1;
@@ -50,6 +52,17 @@ export class StateInterner {
     const number = this.#addState(value, hash, digest.bytes);
     if (this.#values.length * 2 > this.#table.length) this.#rehash();
     return number;
+  }
+
+  /** @throws ModelFault if a custom model has changed a state since it was interned */
+  requireUnchanged(model: Model): void {
+    if (model.isMutated === undefined) return;
+    const isMutated = this.#values.some(
+      (state, i) =>
+        model.isMutated?.(state) === true ||
+        (typeof state === 'object' && toSlotHash(new StateDigest(state)) !== this.#hashes[i]),
+    );
+    if (isMutated) throw new ModelFault(MUTATION_MESSAGE, undefined);
   }
 
   #addState(value: Json, hash: number, bytes: number): number {
@@ -75,6 +88,10 @@ export class StateInterner {
       this.#table[slot] = number + 1;
     }
   }
+}
+
+function toSlotHash({ hash }: StateDigest): number {
+  return mixHash(0x5be0cd19, hash);
 }
 
 /** A hash table that caches the next state for each state and operation class. */

@@ -11,7 +11,7 @@ import {
   type Step,
   type Table,
 } from '../../../checker/linearizability.ts';
-import { findSmallWitness } from '../../../checker/internal.ts';
+import { findSmallWitness, requireRepeatableSteps } from '../../../checker/internal.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { StopReason } from './analysis-budget.ts';
 import type { ShownStates } from './shown-states.ts';
@@ -80,6 +80,7 @@ export function* checkAndVerifyKey(
   let replayed: { readonly result: string | undefined } | undefined;
   if (verdict.valid === true && isVerified) {
     replayed = yield* within(withGrace(budget), verifyInSlices(table, model, verdict.witness));
+    requireRepeatableSteps(model, replayed?.result);
     if (replayed === undefined) {
       // A linearization that has not been verified does not count as proof.
       const { key, operations, engine: decidedBy } = verdict;
@@ -117,6 +118,7 @@ export function checkSmallKey(
   if (witness === undefined) return undefined;
   const decided = now();
   const wrong = isVerified ? verifyWitness(table, model, witness) : undefined;
+  requireRepeatableSteps(model, wrong);
   return {
     verdict: {
       key: table.key,
