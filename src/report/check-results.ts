@@ -48,7 +48,7 @@ export function hasStalled({ findings }: Pick<RunResults, 'findings'>): boolean 
 }
 
 /** The exit code of a violation precedes all others, so any other code shows that an excuse applied. */
-function wereViolationsExcused({ outcome }: RunResults): boolean {
+export function wereViolationsExcused({ outcome }: Pick<RunResults, 'outcome'>): boolean {
   const { expectations, anomalies = [], exit } = outcome ?? {};
   const isDocumented = anomalies.length > 0 && anomalies.every((one) => one.excusedBy !== null);
   return expectations?.excuses === true || (isDocumented && exit !== EXIT.violation);

@@ -156,7 +156,12 @@ async function readPerformance(
 export const UNFINISHED_MEANING = 'no end';
 
 /** Formats the exit code of a listed result, as in `0 pass` or `unfinished`. */
-export function formatListedExit({ exit, meaning }: Pick<ListedRun, 'exit' | 'meaning'>): string {
+export function formatListedExit({
+  exit,
+  meaning,
+  valid,
+}: Pick<ListedRun, 'exit' | 'meaning'> & Partial<Pick<ListedRun, 'valid'>>): string {
+  if (valid === false && meaning === 'pass') return `${exit} documented`;
   if (exit !== null) return `${exit} ${meaning}`;
   return meaning === UNFINISHED_MEANING ? 'unfinished' : meaning;
 }

@@ -35,7 +35,7 @@ import { formatStalenessReport, deviatesFromSingleCopy } from './text/stale-read
 import { describeStoredStaleness } from './text/staleness.ts';
 import { describeRunExit } from './text/run-details.ts';
 import { type CheckResult, listLines, selectSuite } from './check-result.ts';
-import { listCheckResults } from './check-results.ts';
+import { listCheckResults, wereViolationsExcused } from './check-results.ts';
 import { viewVerdict } from './verdicts/index.ts';
 import { formatPageAsMarkdown } from './text/result-page.ts';
 import { buildWorkloadsPage } from './workloads-page.ts';
@@ -94,7 +94,12 @@ function headlineSection(record: LoadedRunDirectory): readonly string[] {
     record.bench === undefined || verdict?.valid === false
       ? runHeadline(record)
       : `${describeBenchHeadline(record.bench, manifest)}; canary clients: ${runHeadline(record)}`;
-  const known = outcome?.expectations?.excuses === true ? ', known failure' : '';
+  const known =
+    outcome?.expectations?.excuses === true
+      ? ', known failure'
+      : wereViolationsExcused(record)
+        ? ', documented weakness'
+        : '';
 
   const lines = [`# Gong: ${escapeMarkdown(items)}${known} (${describeRunExit(record)})`];
   if (manifest?.plantedBug !== undefined) {

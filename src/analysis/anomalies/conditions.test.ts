@@ -175,16 +175,16 @@ test.each([
 
 // `3+1` enqueues 1 at 3 s, `4-1` dequeues it, `5-` finds the queue empty, and `6?` gets no response.
 test.each([
-  ['1+1 3- 25-', false, false],
-  ['1+1 2+2 3-2 25-', false, false],
-  ['1+1 2+2 16-2 25-', true, true],
-  ['1+1 3- 10+2 25-', false, false],
-  ['1+1 2? 3- 10+2 25-', true, true],
-  ['10+1 20+2 25-', false, true],
-  ['10+1 15? 20+2 25-', true, true],
-  ['1+1 2+2 3-2 20+3 21-3', false, false],
-  ['10+1 20+2 21-2 22+3', true, true],
-])('a restart at 12 s explains the queue %s: %s', async (text, byRestart, byKill) => {
+  ['1+1 3- 25-', false],
+  ['1+1 2+2 3-2 25-', false],
+  ['1+1 2+2 16-2 25-', true],
+  ['1+1 3- 10+2 25-', false],
+  ['1+1 2? 3- 10+2 25-', true],
+  ['10+1 20+2 25-', false],
+  ['10+1 15? 20+2 25-', true],
+  ['1+1 2+2 3-2 20+3 21-3', false],
+  ['10+1 20+2 21-2 22+3', true],
+])('a restart at 12 s explains the queue %s: %s', async (text, byRestart) => {
   const steps = text.split(' ').map((step): [number, Step] => {
     const [second, sign, element = ''] = step.split(/([-+?])/);
     if (sign === '+') return [Number(second), { f: 'enqueue', input: element }];
@@ -195,7 +195,7 @@ test.each([
   const isExcusedBy = (limit: Partial<Weakness>) =>
     isExcused(KILLED_AT_12, steps, { allows: ['lost-write'], ...limit }, 'queue', run);
   expect(await isExcusedBy({ needs: 'restart' })).toBe(byRestart);
-  expect(await isExcusedBy({ faults: ['kill'] })).toBe(byKill);
+  expect(await isExcusedBy({ faults: ['kill'] })).toBe(byRestart);
 });
 
 test('an eviction excuses only the writes that precede it', async () => {

@@ -15,12 +15,15 @@ export interface ViolationTiming {
   readonly unmetConditions?: readonly WeaknessCondition[] | undefined;
   /** The number of faults that began before the violation was evident. By default, all did. */
   readonly precedingFaults?: number | undefined;
+  /** The indexes of the restarts from which the store had recovered before the missed write began. */
+  readonly recoveredFaults?: readonly number[] | undefined;
 }
 
 /** Shows when the events occurred that a documented weakness may need, as far as the probes saw them. */
 export class ConditionTimeline {
   readonly #intervals: Readonly<Record<WeaknessCondition, readonly Interval[]>>;
   readonly #injectionsNs: readonly number[];
+  readonly #recoveriesNs: readonly number[];
 
   constructor(events: readonly ClusterEvent[], cluster: ClusterTimeline) {
     const loadNs = events.find((one) => one.type === 'stage' && one.stage === 'run')?.time ?? 0;
@@ -42,6 +45,16 @@ export class ConditionTimeline {
       eviction: underLoad(listEvictions(events)),
     };
     this.#injectionsNs = events.flatMap((one) => (one.type === 'inject' ? one.time : []));
+    // A replica may lag for any time after a fault of another kind.
+    const injections = events.filter((one) => one.type === 'inject');
+    const disturbances = [
+      ...listFaults(events),
+      ...outages,
+      ...this.#intervals['leader-change'],
+    ].toSorted(([a], [b]) => a - b);
+    this.#recoveriesNs = injections.map((one) =>
+      mayRestart(one) ? findRecoveryNs(one.time, disturbances) : Infinity,
+    );
   }
 
   /** Returns the intervals with a restart or a leader change, in order and without overlaps. */
@@ -58,10 +71,16 @@ export class ConditionTimeline {
   findTiming(operations: readonly Timed[]): ViolationTiming {
     if (operations.length === 0) return {};
     const endNs = operations.reduce((max, { returnTime }) => Math.max(max, returnTime), -Infinity);
+    const startNs = operations.reduce((min, { invokeTime }) => Math.min(min, invokeTime), Infinity);
     return {
       unmetConditions: this.listUnmet(operations),
+      recoveredFaults: this.listRecoveredBefore(startNs),
       precedingFaults: countValuesBelow(this.#injectionsNs, endNs),
     };
+  }
+
+  listRecoveredBefore(timeNs: number): readonly number[] {
+    return this.#recoveriesNs.flatMap((recoveredNs, i) => (recoveredNs < timeNs ? i : []));
   }
 
   /** Returns the conditions that did not occur from the first of the operations to the last, or without operations in the whole run. */
@@ -82,6 +101,15 @@ export class ConditionTimeline {
         ),
     );
   }
+}
+
+/** Returns the end of the first grace period after a fault without any of the sorted disturbances. */
+function findRecoveryNs(faultNs: number, disturbances: readonly Interval[]): number {
+  return disturbances.reduce(
+    (endNs, [fromNs, toNs]) =>
+      fromNs <= endNs ? Math.max(endNs, toNs + STEP_DOWN_GRACE_NS) : endNs,
+    faultNs,
+  );
 }
 
 function mayRestart({ effects }: Extract<ClusterEvent, { type: 'inject' }>): boolean {

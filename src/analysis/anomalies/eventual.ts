@@ -54,7 +54,12 @@ export function listEventualViolations(
       explanation: sentence,
       ...(diagnosis === 'lease-timing'
         ? conditions.findTiming([{ invokeTime: fromNs, returnTime: toNs }])
-        : { unmetConditions }),
+        : {
+            unmetConditions,
+            recoveredFaults: conditions.listRecoveredBefore(
+              lastBeforeLoss?.invokeTime ?? -Infinity,
+            ),
+          }),
       ...(diagnosis === 'broken-invariant' && { invariant: name }),
       tallies: [tally],
     };

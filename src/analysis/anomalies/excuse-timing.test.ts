@@ -18,7 +18,7 @@ import { ConditionTimeline } from './conditions.ts';
 import { ClusterTimeline } from './diagnosis/cluster-timeline.ts';
 import { PatternMatcher } from './diagnosis/patterns.ts';
 import { listEventualViolations } from './eventual.ts';
-import { summarizeViolations } from './excuses.ts';
+import { matchesKnownViolation, summarizeViolations } from './excuses.ts';
 import { classifyEvents, UNBOUNDED_SEARCH_LIMITS } from './testing/simulated-run.ts';
 import { classifyWithLostWrites } from './transactions.ts';
 import type { ViolationGroup } from './violation.ts';
@@ -63,6 +63,19 @@ function listExcusingLimits(
       faults,
       weaknesses: [{ allows, note: 'known', ...limit }],
     }).every(({ excusedBy }) => excusedBy !== null);
+  const entry = {
+    target: '',
+    workload: '',
+    check: 'linearizable',
+    reason: '',
+    expires: '',
+    kinds: allows,
+    ...limits.faults,
+  } as const;
+  expect(
+    violations.every((one) => matchesKnownViolation(entry, one, { verdict: undefined, faults })),
+    'an --expect entry agrees with the same weakness',
+  ).toBe(excuses(limits.faults));
   if (!excuses({})) return 'no weakness';
   return Object.entries(limits)
     .flatMap(([name, limit]) => (excuses(limit) ? name : []))
@@ -73,13 +86,16 @@ test.each([
   ['register', '1 write 1; 10 write 2; 20 read; 41 read', 'needs faults'],
   ['register', '1 write 1; 3 read; 10 write 2; 41 read', ''],
   ['register', '1 write 1; 3 read; 4 read null 1; 41 read', ''],
-  ['register', '1 write 1; 20 write 2; 41 read', 'faults'],
+  ['register', '1 write 1; 20 write 2; 41 read', ''],
   ['set', '1 add 1; 3 read null [1]; 20 read null []; 41 read null []', 'needs faults'],
+  ['set', '15 add 1; 41 read null []', 'needs faults'],
+  ['set', '1 add 1; 17 add 2; 41 read null []', ''],
+  ['set', '20 add 1; 21 read null []; 41 read null [1]', 'faults'],
   ['set', '1 add 1; 3 read null []; 41 read null []', ''],
   ['set', '1 add 1; 3 read null []; 4 read null [1]; 41 read null []', ''],
   ['counter', '1 incr 1; 2 incr 1 2; 20 incr 1; 41 read null 1', 'needs faults'],
   ['counter', '1 incr 1; 20 incr 1 2; 41 read null 1', 'faults'],
-  ['counter', '1 incr 1; 2 incr 1 2; 20 incr 1; 21 incr 1; 41 read null 1', 'faults'],
+  ['counter', '1 incr 1; 2 incr 1 2; 20 incr 1; 21 incr 1; 41 read null 1', ''],
   ['queue', '1 enqueue 1; 20 dequeue; 41 dequeue', 'needs faults'],
   ['queue', '1 enqueue 1; 3 dequeue; 41 dequeue', ''],
   ['queue', '1 enqueue 1; 2 enqueue 2; 3 dequeue null 2; 20 enqueue 3; 21 dequeue null 3', ''],
@@ -90,6 +106,12 @@ test.each([
     const violations = await classifyEvents(model, parseHistory(text), { ...RUN, hasWeakReads });
     expect(listExcusingLimits(violations), `weak reads: ${hasWeakReads}`).toBe(expected);
   }
+});
+
+test('only an excuse for stale reads covers a missed increment that began after the recovery', async () => {
+  const history = parseHistory('1 incr 1; 20 incr 1 2; 41 read null 1');
+  const violations = await classifyEvents('counter', history, { ...RUN, hasWeakReads: false });
+  expect(listExcusingLimits(violations, ['lost-write', 'lost-update'])).toBe('');
 });
 
 test('increments that replace lost ones do not prove that a read was only stale', async () => {
@@ -158,15 +180,15 @@ test.each<[IsolationLevel, string, string]>([
 
 test.each([
   ['eventual-set', '1 add 1; 3 read null []; 20 add 2; 41 read null [2]', 'needs faults'],
-  ['eventual-set', '1 add 1; 20 add 2; 41 read null []', 'faults'],
+  ['eventual-set', '1 add 1; 20 add 2; 41 read null []', ''],
   [
     'eventual-counter',
     '1 add 1; 2 read null 1; 20 read null 0; 21 add 1; 41 read null 1',
     'needs faults',
   ],
-  ['eventual-counter', '1 add 1; 20 read null 1; 21 add 1; 41 read null 1', 'faults'],
+  ['eventual-counter', '1 add 1; 20 read null 1; 21 add 1; 41 read null 1', ''],
   ['kafka', '1 send 7 0; 20 send 8 1; 41 poll {"k":0} {"k":[[1,8]]}', 'needs faults'],
-  ['kafka', '1 send 7 0; 20 send 8 1; 21 send 9 2; 41 poll {"k":0} {"k":[[2,9]]}', 'faults'],
+  ['kafka', '1 send 7 0; 20 send 8 1; 21 send 9 2; 41 poll {"k":0} {"k":[[2,9]]}', ''],
 ])('the %s history %s is excused by: %s', async (model, text, expected) => {
   const lines = parseHistory(text).map((event) => `${JSON.stringify(event)}\n`);
   const { eventual } = await checkText(lines.join(''), model);

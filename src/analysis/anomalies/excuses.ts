@@ -51,18 +51,59 @@ export function wasFaultInjected(
   );
 }
 
+/** The limits of an `--expect` entry or of a documented weakness. Without `allows`, any kind fits. */
+type Excuse = Pick<KnownViolationEntry, 'key' | 'f' | 'invariant'> &
+  Omit<Weakness, 'allows' | 'note'> & { readonly allows: readonly AnomalyKind[] | undefined };
+
 /** Whether an `--expect` entry matches the violation, regardless of the entry's expiry date. */
 export function matchesKnownViolation(
   entry: KnownViolationEntry,
   violation: ViolationGroup,
+  context: ExpectedViolationContext,
+): boolean {
+  return coversViolation({ ...entry, allows: entry.kinds }, violation, context);
+}
+
+/** Whether the events that the excuse requires occurred at a time that can explain the violation. */
+function hasCause(
+  {
+    allows,
+    faults,
+    needsOldLeader = false,
+    needs = needsOldLeader ? 'leader-change' : undefined,
+  }: Excuse,
+  violation: ViolationGroup,
+  injected: readonly FaultDescription[],
+): boolean {
+  const { precedingFaults, recoveredFaults = [], unmetConditions = [] } = violation;
+  // A restart cannot lose a write that began after the recovery, but a restarted replica may still lag.
+  const isLoss = isAllowedOnlyAsLoss(allows, violation);
+  const causes = injected
+    .slice(0, precedingFaults)
+    .filter((_, i) => !isLoss || !recoveredFaults.includes(i));
+  return (
+    wasFaultInjected(faults, causes) &&
+    (needs === undefined || !unmetConditions.includes(needs)) &&
+    !(needsOldLeader && violation.followsLeaderKill === true)
+  );
+}
+
+function isAllowedOnlyAsLoss(allows: Excuse['allows'], violation: ViolationGroup): boolean {
+  if (allows === undefined) return violation.kind === 'lost-write';
+  const others = allows.filter((kind) => kind !== 'lost-write' && kind !== 'lost-update');
+  return allows.includes('lost-write') && !allowsAnomalyKind(others, violation);
+}
+
+function coversViolation(
+  excuse: Excuse,
+  violation: ViolationGroup,
   { verdict, faults }: ExpectedViolationContext,
 ): boolean {
-  const { key, f, kinds, invariant = violation.invariant } = entry;
-  if (invariant !== violation.invariant) return false;
-  if (!wasFaultInjected(entry.faults, faults) || (key !== undefined && key !== violation.key))
-    return false;
-  if (kinds !== undefined) {
-    return allowsAnomalyKind(kinds, violation) && (f === undefined || f === violation.f);
+  const { key = violation.key, f, allows, invariant = violation.invariant } = excuse;
+  if (key !== violation.key || invariant !== violation.invariant) return false;
+  if (!hasCause(excuse, violation, faults)) return false;
+  if (allows !== undefined) {
+    return allowsAnomalyKind(allows, violation) && (f === undefined || f === violation.f);
   }
   if (violation.kind === 'value-never-written') return false;
   if (f === undefined) return true;
@@ -85,18 +126,7 @@ function findExcuse(
       !isExpired && matchesKnownViolation(expectation, violation, context),
   );
   if (entry !== undefined) return { excusedBy: 'expectation', excuse: entry.expectation.reason };
-  const weakness = context.weaknesses.find(
-    ({
-      allows,
-      needsOldLeader,
-      needs = needsOldLeader === true ? 'leader-change' : undefined,
-      faults,
-    }) =>
-      wasFaultInjected(faults, context.faults.slice(0, violation.precedingFaults)) &&
-      allowsAnomalyKind(allows, violation) &&
-      violation.unmetConditions?.some((condition) => condition === needs) !== true &&
-      !(needsOldLeader === true && violation.followsLeaderKill === true),
-  );
+  const weakness = context.weaknesses.find((one) => coversViolation(one, violation, context));
   return weakness === undefined
     ? { excusedBy: null }
     : { excusedBy: 'promise', excuse: weakness.note };

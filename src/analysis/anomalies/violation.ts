@@ -31,12 +31,13 @@ export interface ViolationGroup extends ViolationTiming {
 export function isCoveredByExcuseOfAny(
   violations: readonly ViolationGroup[],
   kind: 'stale-or-lost' | 'lost-update',
-  { unmetConditions = [], precedingFaults = Infinity }: ViolationTiming,
+  { unmetConditions = [], precedingFaults = Infinity, recoveredFaults = [] }: ViolationTiming,
 ): boolean {
   return violations.some(
     (one) =>
       [kind, 'lost-write'].includes((one.kind === 'other' && one.suspectedKind) || one.kind) &&
       (one.precedingFaults ?? Infinity) <= precedingFaults &&
+      recoveredFaults.every((fault) => one.recoveredFaults?.includes(fault)) &&
       unmetConditions.every((condition) => one.unmetConditions?.includes(condition)),
   );
 }
@@ -137,13 +138,20 @@ export class KeyViolationCollector {
             describe,
             explain,
           });
-    const { unmetConditions, precedingFaults } = suspected ?? this.findTiming(observer, details);
+    const { unmetConditions, precedingFaults, recoveredFaults } =
+      suspected ?? this.findTiming(observer, details);
     this.#countViolation(
       kind,
       observer.f,
       explain,
       count,
-      { followsLeaderKill, unmetConditions, precedingFaults, suspectedKind: suspected?.kind },
+      {
+        followsLeaderKill,
+        unmetConditions,
+        precedingFaults,
+        recoveredFaults,
+        suspectedKind: suspected?.kind,
+      },
       tallies,
     );
   }
@@ -172,6 +180,7 @@ export class KeyViolationCollector {
         suspected?.unmetConditions ??
         this.#options.conditions?.listUnmet(this.#options.operations ?? []),
       precedingFaults: suspected?.precedingFaults,
+      recoveredFaults: suspected?.recoveredFaults,
       followsLeaderKill: suspected?.followsLeaderKill,
       suspectedKind: suspected?.kind,
     });
@@ -205,13 +214,14 @@ export class KeyViolationCollector {
       followsLeaderKill = false,
       unmetConditions,
       precedingFaults,
+      recoveredFaults = [],
       suspectedKind,
     }: Pick<ViolationGroup, keyof ViolationTiming | 'suspectedKind'> & {
       readonly followsLeaderKill?: boolean | undefined;
     },
     tallies: readonly DiagnosisTally[] = [],
   ): void {
-    const id = `${kind} ${suspectedKind} ${f} ${followsLeaderKill} ${unmetConditions?.join()} ${precedingFaults}`;
+    const id = `${kind} ${suspectedKind} ${f} ${followsLeaderKill} ${unmetConditions?.join()} ${precedingFaults} ${recoveredFaults.length}`;
     const known = this.#violations.get(id) ?? {
       kind,
       key: this.key,
@@ -222,6 +232,7 @@ export class KeyViolationCollector {
       ...(followsLeaderKill && { followsLeaderKill }),
       ...(unmetConditions && { unmetConditions }),
       ...(precedingFaults !== undefined && { precedingFaults }),
+      ...(recoveredFaults.length > 0 && { recoveredFaults }),
       ...(suspectedKind && { suspectedKind }),
     };
     this.#violations.set(id, {

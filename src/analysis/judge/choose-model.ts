@@ -121,7 +121,13 @@ export function modelFailureToUserError(
   const where =
     cause.operation === undefined ? name : formatLocation(name, history, cause.operation);
   const why = withErrorLocation(cause.message, cause.cause, model.name);
-  return customModelFailureError({ where, model: model.name, why, cause });
+  return customModelFailureError({
+    where,
+    hasOperation: cause.operation !== undefined,
+    model: model.name,
+    why,
+    cause,
+  });
 }
 
 export function createLineMapper({ lines }: LoadedHistory): EventIndexToLine {
@@ -260,13 +266,14 @@ function suggestRenaming(functions: readonly string[]): string {
 export function customModelFailureError(parts: {
   /** The location of the operation that the model failed on, as `file:line`. */
   readonly where: string;
+  readonly hasOperation: boolean;
   readonly model: string;
   readonly why: string;
   readonly cause?: unknown;
 }): UserError {
   return usageError({
     code: 'GONG-E109',
-    what: `${parts.where}: the model ${parts.model} failed on this operation`,
+    what: `${parts.where}: the model ${parts.model} failed${parts.hasOperation ? ' on this operation' : ''}`,
     why: parts.why,
     fix: 'fix the model; checkModel (see checker/README.md) finds similar bugs',
     cause: parts.cause,

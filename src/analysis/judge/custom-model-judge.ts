@@ -90,6 +90,7 @@ export async function judgeWithCustomModel(
     const late = `${checkedModel ? 'an invariant' : 'the model'} did not return within ${answerLimitNs / SECOND} s`;
     throw customModelFailureError({
       where,
+      hasOperation: operation !== 0,
       model,
       why: error.reason === 'time' ? late : error.message,
     });

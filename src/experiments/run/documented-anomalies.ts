@@ -42,6 +42,31 @@ function weaknessesOfGuarantee(promise: ConsistencyPromise): readonly Weakness[]
   ];
 }
 
+const PROMISE_MEMBERS: Record<keyof Extract<ConsistencyPromise, { consistency: 'weaker' }>, true> =
+  {
+    consistency: true,
+    note: true,
+    allows: true,
+    needs: true,
+    needsOldLeader: true,
+    models: true,
+    isolation: true,
+    leaderServesReads: true,
+    weaknesses: true,
+    clockOffset: true,
+    leases: true,
+  };
+
+/** Released target files may have unknown members, so these cause a warning instead of an error. */
+export function describeIgnoredMembers(promise: ConsistencyPromise): readonly string[] {
+  return Object.entries(promise)
+    .filter(([name, value]) => value !== undefined && !Object.hasOwn(PROMISE_MEMBERS, name))
+    .map(
+      ([name]) =>
+        `Gong ignores ${JSON.stringify(name)} in the result of promises; ${name === 'faults' ? 'it must be an array, in a weakness or a weaker promise' : `the members are ${Object.keys(PROMISE_MEMBERS).join(', ')}`}`,
+    );
+}
+
 /** Returns why a target cannot declare a fault of this name, or undefined if it can. */
 export function findDeclaredNameProblem(name: string): string | undefined {
   if (nemeses.has(name)) return `${name} is a built-in kind of fault`;

@@ -37,3 +37,24 @@ test('an --expect entry for stale reads does not excuse invented values, and eve
   expect(check(['stale-read'])).toBe(1);
   expect(check(['stale-read', 'value-never-written'])).toBe(0);
 });
+
+test('faults limit a weaker promise, and an unknown member of it causes a warning', () => {
+  using project = new ScratchProject();
+  const runWith = (member: string) => {
+    project.write(
+      `${member}.mjs`,
+      `import { target as flawed } from ${JSON.stringify(FLAWED_TARGET_PATH)};
+      export const target = { ...flawed, promises: () => ({ consistency: 'weaker', note: 'a cold cache', ${member}: ['kill'] }) };`,
+    );
+    const args =
+      `--target ./${member}.mjs --nodes 1 --workload rw-register --duration 3s --concurrency 1 --json ` +
+      '--allow-documented --set staleEvery=2 --set workload.keys=1 --operation-timeout 30s';
+    const { stdout, stderr } = project.runGong('run', ...args.split(' '));
+    return [
+      (JSON.parse(stdout) as RunJson).anomalies?.at(-1)?.excusedBy,
+      stderr.includes(`ignores "${member}"`),
+    ];
+  };
+  expect(runWith('faults')).toEqual([null, false]);
+  expect(runWith('fault')).toEqual(['promise', true]);
+});

@@ -38,7 +38,11 @@ import {
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, parseIntegerFlag, requireOneOf, splitSetting } from './flag-values.ts';
 import { findTarget, type FoundTarget } from './find-target.ts';
-import { documentedAnomalies, requireKnownFaults } from './documented-anomalies.ts';
+import {
+  describeIgnoredMembers,
+  documentedAnomalies,
+  requireKnownFaults,
+} from './documented-anomalies.ts';
 import {
   selectIsolationCheck,
   weakenGuaranteeForWorkload,
@@ -194,6 +198,7 @@ export async function loadSystemUnderTest(
     settingWarnings: [
       ...describeUntestedRelease(found, clusterKind),
       ...(accepted?.warnings ?? []),
+      ...describeIgnoredMembers(promise),
       ...describeUnappliedSettings(ready, Object.keys(given), flags),
     ],
     serverSettings,

@@ -40,7 +40,7 @@ function rejectUnknownProperty(file: string, prefix: string, of: object, known: 
 
 const isNonEmptyString = (value: unknown): boolean => typeof value === 'string' && value !== '';
 const isFunction = (value: unknown): boolean => typeof value === 'function';
-const isStringList = (value: unknown): boolean =>
+export const isStringList = (value: unknown): boolean =>
   Array.isArray(value) && value.length > 0 && value.every(isNonEmptyString);
 
 /** The check of each property type, by its name in error messages. */

@@ -15,6 +15,7 @@ import { redirectTargets } from '../http/request-context.ts';
 import { isRecord, parseMembers } from '../responses.ts';
 import {
   asConsistencyPromise,
+  isStringList,
   findMalformedTiming,
   findMalformedWeakness,
   isStringRecord,
@@ -30,6 +31,7 @@ import {
   type UserCodeBoundary,
 } from './user-code.ts';
 import { WrittenTypesByModel } from './values.ts';
+import type { Weakness } from '../../contracts/anomaly.ts';
 
 /** A target file's definition, and the error boundary in which its functions must run. */
 interface DefinitionWithErrorBoundary {
@@ -135,7 +137,24 @@ function readPromisedConsistency(
   }
   const problem = findMalformedWeakness(promise) ?? findMalformedTiming(promise);
   if (problem !== undefined) throw targetFileError(code, `in the result of promises, ${problem}`);
-  return promise;
+  return moveFaultsToWeakness(promise);
+}
+
+/** A `weaker` promise with `faults` allows its anomalies only with those faults, as a weakness does. */
+function moveFaultsToWeakness(
+  promise: ConsistencyPromise & Pick<Weakness, 'faults'>,
+): ConsistencyPromise {
+  if (promise.consistency !== 'weaker' || !isStringList(promise.faults)) return promise;
+  const {
+    allows = ['stale-read'],
+    faults,
+    needs,
+    needsOldLeader,
+    weaknesses = [],
+    ...rest
+  } = promise;
+  const weakness = { allows, note: rest.note, faults, needs, needsOldLeader };
+  return { ...rest, allows: [], weaknesses: [weakness, ...weaknesses] };
 }
 
 /** An exception from the file's `resolveSettings` means invalid settings, not a broken file. */
