@@ -13,15 +13,25 @@ import { DevCluster } from '../../nodes.ts';
 import { median } from '../checker/measure.ts';
 
 const PEER_PAIRS = 3;
-const LOAD = '--operations write --keys 1000000 --value-size 100B --connections 16';
+const LOAD = '--keys 1000000 --value-size 100B --connections 16';
+/** The table has text keys and values of 100 bytes, as Gong's has. */
+const PGBENCH_LOAD = `CREATE TABLE peer AS SELECT 'k' || i AS k, repeat('v', 100) AS v FROM generate_series(1, 1000000) i;
+ALTER TABLE peer ADD PRIMARY KEY (k);
+VACUUM ANALYZE peer;
+`;
+const PGBENCH_SCAN = `\\set first random(1, 1000000)
+\\set count random(1, 100)
+SELECT k, v FROM peer WHERE k >= 'k' || :first ORDER BY k LIMIT :count;
+`;
 
 interface Tuning {
   readonly name: 'postgres' | 'redis';
+  readonly operations: string;
   readonly common: Readonly<Record<string, string>>;
   readonly setting: string;
   readonly values: readonly [string, string];
   readonly peer: string;
-  /** Loads a data set of the same size with the peer, and returns its writes per second. */
+  /** Loads a data set of the same size with the peer, and returns its operations per second. */
   readonly measure: (
     runPeer: (args: string) => Promise<string>,
     directory: string,
@@ -33,7 +43,7 @@ async function compareWithPeer({ id, log }: ScenarioContext, tuning: Tuning): Pr
   await using directory = await createTempDirectory();
   await chmod(directory.path, 0o755);
   const pairs = [...Object.entries(common), ...values.map((value) => [setting, value])];
-  const line = `compare --target ${name} --nodes 1 ${LOAD} ${pairs.map((pair) => `--set ${pair.join('=')}`).join(' ')} --max-time 6m`;
+  const line = `compare --target ${name} --nodes 1 --operations ${tuning.operations} ${LOAD} ${pairs.map((pair) => `--set ${pair.join('=')}`).join(' ')} --max-time 6m`;
   const { sentence, decision, primary } = await createJsonCaller(
     id,
     directory.path,
@@ -82,20 +92,17 @@ export const tuningPostgres: Scenario = {
   run: (context) =>
     compareWithPeer(context, {
       name: 'postgres',
-      common: {
-        'postgres.isolation': 'read-committed',
-        'postgres.server.synchronous_commit': 'off',
-      },
+      operations: 'scan',
+      common: { 'postgres.isolation': 'read-committed' },
       setting: 'postgres.server.shared_buffers',
       values: ['1MB', '512MB'],
       peer: 'pgbench',
       async measure(runPeer, directory) {
-        const script =
-          '\\set aid random(1, 1000000)\nUPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = :aid;\n';
-        await writeFile(path.join(directory, 'write.sql'), script);
-        await runPeer('-U gong -i -q -s 10 gong');
+        await writeFile(path.join(directory, 'load.sql'), PGBENCH_LOAD);
+        await writeFile(path.join(directory, 'scan.sql'), PGBENCH_SCAN);
+        await runPeer('-U gong -n -t 1 -f load.sql gong');
         return Number(
-          /^tps = ([\d.]+)/m.exec(await runPeer('-U gong -n -c 16 -T 6 -f write.sql gong'))?.[1],
+          /^tps = ([\d.]+)/m.exec(await runPeer('-U gong -n -c 16 -T 6 -f scan.sql gong'))?.[1],
         );
       },
     }),
@@ -109,6 +116,7 @@ export const tuningRedis: Scenario = {
   run: (context) =>
     compareWithPeer(context, {
       name: 'redis',
+      operations: 'write',
       common: {},
       setting: 'redis.fsync',
       values: ['always', 'everysec'],
