@@ -1,12 +1,12 @@
 import { execFile } from 'node:child_process';
-import { chmod, realpath, writeFile } from 'node:fs/promises';
+import { chmod, realpath } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import type { ComparisonDocument } from '../../../experiments/compare/document.ts';
 import { defined } from '../../../lib/assert.ts';
 import { TARGETS } from '../../../targets/index.ts';
 import { requireProgram } from '../../../targets/install/find.ts';
-import { createTempDirectory } from '../../acceptance/gong.ts';
+import { createTempDirectory, gong } from '../../acceptance/gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../../acceptance/scenario.ts';
 import { createJsonCaller } from '../../acceptance/tuning.ts';
 import { DevCluster } from '../../nodes.ts';
@@ -14,46 +14,45 @@ import { median } from '../checker/measure.ts';
 
 const PEER_PAIRS = 3;
 const LOAD = '--keys 1000000 --value-size 100B --connections 16';
-/** The table has text keys and values of 100 bytes, as Gong's has. */
-const PGBENCH_LOAD = `CREATE TABLE peer AS SELECT 'k' || i AS k, repeat('v', 100) AS v FROM generate_series(1, 1000000) i;
-ALTER TABLE peer ADD PRIMARY KEY (k);
-VACUUM ANALYZE peer;
-`;
-const PGBENCH_SCAN = `\\set first random(1, 1000000)
-\\set count random(1, 100)
-SELECT k, v FROM peer WHERE k >= 'k' || :first ORDER BY k LIMIT :count;
-`;
 
 interface Tuning {
   readonly name: 'postgres' | 'redis';
+  /** The release to download, instead of the default one. */
+  readonly version?: string;
   readonly operations: string;
   readonly common: Readonly<Record<string, string>>;
   readonly setting: string;
   readonly values: readonly [string, string];
   readonly peer: string;
   /** Loads a data set of the same size with the peer, and returns its operations per second. */
-  readonly measure: (
-    runPeer: (args: string) => Promise<string>,
-    directory: string,
-  ) => Promise<number>;
+  readonly measure: (runPeer: (args: string) => Promise<string>) => Promise<number>;
 }
 
 async function compareWithPeer({ id, log }: ScenarioContext, tuning: Tuning): Promise<void> {
-  const { name, common, setting, values, peer } = tuning;
+  const { name, version, common, setting, values, peer } = tuning;
+  const release = version === undefined ? name : `${name}@${version}`;
+  await gong(['target', 'fetch', release], { id, exit: 0 });
   await using directory = await createTempDirectory();
   await chmod(directory.path, 0o755);
   const pairs = [...Object.entries(common), ...values.map((value) => [setting, value])];
-  const line = `compare --target ${name} --nodes 1 --operations ${tuning.operations} ${LOAD} ${pairs.map((pair) => `--set ${pair.join('=')}`).join(' ')} --max-time 6m`;
+  const line = `compare --target ${release} --nodes 1 --operations ${tuning.operations} ${LOAD} ${pairs.map((pair) => `--set ${pair.join('=')}`).join(' ')} --max-time 6m`;
   const { sentence, decision, primary } = await createJsonCaller(
     id,
     directory.path,
   )<ComparisonDocument>(line);
   log([line, sentence, ...decision].join('\n'));
-  const { file, env } = requireProgram(name);
+  const { file, env } = requireProgram(name, version);
   const measurePeer = async (value: string, pair: number): Promise<number> => {
     const target = defined(TARGETS.get(name), 'there is no such target')();
     await using server = await DevCluster.start({
-      target: { ...target, launch: (request) => defined(target.launch?.(request), 'no launch') },
+      target: {
+        ...target,
+        launch: (request) =>
+          defined(
+            target.launch?.({ ...request, ...(version !== undefined && { version }) }),
+            'no launch',
+          ),
+      },
       directory: path.join(directory.path, `${value}-${pair}`),
       count: 1,
       settings: { ...common, [setting]: value },
@@ -68,7 +67,7 @@ async function compareWithPeer({ id, log }: ScenarioContext, tuning: Tuning): Pr
           options,
         )
       ).stdout;
-    return await tuning.measure(runPeer, directory.path);
+    return await tuning.measure(runPeer);
   };
   const ratios: number[] = [];
   for (let pair = 0; pair < PEER_PAIRS; pair++) {
@@ -92,18 +91,19 @@ export const tuningPostgres: Scenario = {
   run: (context) =>
     compareWithPeer(context, {
       name: 'postgres',
-      operations: 'scan',
-      common: { 'postgres.isolation': 'read-committed' },
+      version: '18',
+      operations: 'read',
+      // Direct I/O keeps the page cache from serving the reads that miss the buffers.
+      common: { 'postgres.isolation': 'read-committed', 'postgres.server.debug_io_direct': 'data' },
       setting: 'postgres.server.shared_buffers',
-      values: ['1MB', '512MB'],
+      values: ['8MB', '512MB'],
       peer: 'pgbench',
-      async measure(runPeer, directory) {
-        await writeFile(path.join(directory, 'load.sql'), PGBENCH_LOAD);
-        await writeFile(path.join(directory, 'scan.sql'), PGBENCH_SCAN);
-        await runPeer('-U gong -n -t 1 -f load.sql gong');
-        return Number(
-          /^tps = ([\d.]+)/m.exec(await runPeer('-U gong -n -c 16 -T 6 -f scan.sql gong'))?.[1],
-        );
+      async measure(runPeer) {
+        await runPeer('-U gong -i -q -s 10 gong');
+        const read = (): Promise<string> => runPeer('-U gong -n -S -c 16 -T 5 gong');
+        // The first run fills the buffers.
+        await read();
+        return Number(/^tps = ([\d.]+)/m.exec(await read())?.[1]);
       },
     }),
 };
