@@ -48,7 +48,8 @@ export interface VisibilityProbeOptions {
 
 /** Whether the reads of a benchmark may lag even without a fault, so that the load can cause a lag. */
 export function hasLaggingReplicas(run: RunConfig): boolean {
-  return canProbe(run) && mayLag(run);
+  // The probe lowers the throughput on a small machine, and a lone node has no replica to measure.
+  return (run.nodes > 1 || run.replicasBehind.length > 0) && canProbe(run) && mayLag(run);
 }
 
 export function mayLag({ promise, replicasBehind }: RunConfig): boolean {

@@ -10,9 +10,11 @@ import {
 import { extractCommit } from '../../acceptance/released/checkout.ts';
 import { must, type Scenario } from '../../acceptance/scenario.ts';
 import { median } from '../checker/measure.ts';
+import { runInTimeSlices } from '../time-slices.ts';
+import { isBundleCurrent } from '../../../cli/runtime/bundle-stamp.mjs';
 
 const RELEASE = '945d3a93';
-const PAIR_COUNT = 9;
+const PAIR_COUNT = 7;
 const RATIO_MIN = 0.95;
 /** The target's clients generate the first load, and autocannon the second. */
 const LOADS = [
@@ -28,30 +30,29 @@ export const benchRelease: Scenario = {
     await using checkout = await createTempDirectory();
     await extractCommit(RELEASE, checkout.path, id);
     await runShellScript('npm run build', checkout.path, id);
+    if (!isBundleCurrent(ROOT)) await runShellScript('npm run build', ROOT, id);
     const released = path.join(checkout.path, path.relative(ROOT, GONG_PROGRAM));
     const ratios: { readonly name: string; readonly ratio: number }[] = [];
     for (const load of LOADS) {
       const args =
-        `bench ${load} --nodes 1 --connections 64 --duration 3s --no-ceiling --json`.split(' ');
+        `bench ${load} --nodes 1 --connections 64 --warmup 3s --duration 6s --no-ceiling --json`.split(
+          ' ',
+        );
       for (let pair = 0; pair < PAIR_COUNT; pair++) {
-        const results = new Map<string, BenchJson>();
-        for (const program of pair % 2 === 0
-          ? [released, GONG_PROGRAM]
-          : [GONG_PROGRAM, released]) {
-          const env = program === released ? { GONG_USE_DIST: '1' } : {};
-          const { ended } = startProcess([program, ...args], {
+        const start = (program: string) =>
+          startProcess([program, ...args], {
             id,
             cwd: checkout.path,
-            env,
+            env: { GONG_USE_DIST: '1' },
             exit: 0,
           });
-          results.set(program, JSON.parse((await ended).stdout));
-        }
-        const { target, figures = [] } = results.get(GONG_PROGRAM) ?? {};
+        const [ours, theirs] = await runInTimeSlices(start(GONG_PROGRAM), start(released));
+        const { target, figures }: BenchJson = JSON.parse(ours.stdout);
+        const reference: BenchJson = JSON.parse(theirs.stdout);
         for (const [i, { operation, perSecond }] of figures.entries())
           ratios.push({
             name: `${target} ${operation}`,
-            ratio: perSecond / Number(results.get(released)?.figures[i]?.perSecond),
+            ratio: perSecond / Number(reference.figures[i]?.perSecond),
           });
       }
     }
