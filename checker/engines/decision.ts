@@ -62,7 +62,6 @@ export type EngineDecision = Decision & { readonly engine: EngineName };
 export interface EngineBudget extends Budget {
   /** Present while evidence is collected. Each call of `now` then counts as a slice of work. */
   readonly evidence?: {
-    readonly purpose: 'bisection' | 'minimization';
     /** Whether the real deadline has passed. */
     isOverdue(): boolean;
   };

@@ -1,5 +1,5 @@
 import { decideWithBestEngine } from '../engines/auto.ts';
-import type { Decision, EngineBudget } from '../engines/decision.ts';
+import type { Decision } from '../engines/decision.ts';
 import { GRACE_NS, withGrace, within, type Slice } from '../engines/run.ts';
 import { unknownDecision } from '../engines/wgl/slots.ts';
 import type { Model } from '../models/model.ts';
@@ -28,8 +28,6 @@ const BISECTION_BASE_BUDGET = 3_000_000;
 const BISECTION_BUDGET_PER_OPERATION = 40;
 const LARGE_HISTORY_OPS_MIN = 10_000;
 
-type Purpose = NonNullable<EngineBudget['evidence']>['purpose'];
-
 /**
  * Limits the cost of collecting evidence. The budget counts work instead of time, so that a history
  * gives the same evidence on every machine. The caller's deadline also applies.
@@ -37,20 +35,20 @@ type Purpose = NonNullable<EngineBudget['evidence']>['purpose'];
 export class WorkBudget {
   readonly #budget: Budget;
   readonly #parent: WorkBudget | undefined;
-  readonly #purpose: Purpose;
+  readonly #slicesMax: number;
   #left: number;
 
-  private constructor(budget: Budget, left: number, purpose: Purpose, parent?: WorkBudget) {
+  private constructor(budget: Budget, left: number, slicesMax: number, parent?: WorkBudget) {
     this.#budget = budget;
     this.#left = left;
-    this.#purpose = purpose;
+    this.#slicesMax = slicesMax;
     this.#parent = parent;
   }
 
   /** Returns the budget for `rows` operations. Evidence must cost little more than the verdict. */
   static forCounterexample(budget: Budget, rows: number): WorkBudget {
     const work = rows < LARGE_HISTORY_OPS_MIN ? SMALL_HISTORY_WORK_UNITS : LARGE_HISTORY_WORK_UNITS;
-    return new WorkBudget(budget, work + COST_PER_OPERATION * rows, 'minimization');
+    return new WorkBudget(budget, work + COST_PER_OPERATION * rows, TIME_SLICES_PER_CHECK_MAX);
   }
 
   /** Returns the budget for locating the first violation. A single decision may use all of it. */
@@ -58,13 +56,13 @@ export class WorkBudget {
     return new WorkBudget(
       budget,
       BISECTION_BASE_BUDGET + BISECTION_BUDGET_PER_OPERATION * rows,
-      'bisection',
+      Infinity,
     );
   }
 
   /** Returns a share in (0, 1] of the remaining budget, for an attempt that may fail. */
   subBudget(share: number): WorkBudget {
-    return new WorkBudget(this.#budget, this.#left * share, this.#purpose, this);
+    return new WorkBudget(this.#budget, this.#left * share, this.#slicesMax, this);
   }
 
   get isExhausted(): boolean {
@@ -108,10 +106,13 @@ export class WorkBudget {
       return elapsedNs;
     };
     const { memoryBytesMax } = this.#budget;
-    const purpose = this.#purpose;
-    const slicesMax = purpose === 'bisection' ? Infinity : TIME_SLICES_PER_CHECK_MAX;
-    const evidence = { purpose, isOverdue: () => this.isPastGracePeriod };
-    const budget = { now, deadlineNs: slicesMax * VIRTUAL_TIME_SLICE_NS, memoryBytesMax, evidence };
+    const evidence = { isOverdue: () => this.isPastGracePeriod };
+    const budget = {
+      now,
+      deadlineNs: this.#slicesMax * VIRTUAL_TIME_SLICE_NS,
+      memoryBytesMax,
+      evidence,
+    };
     return yield* decideWithBestEngine(table, model, budget);
   }
 }

@@ -58,9 +58,9 @@ export class SearchPortfolio {
     const { base, perCrashedOperation, total } = CREDIT_MAX;
     this.#creditMax = Math.min(total, base + perCrashedOperation * (table.size - table.completed));
     const headStart = HEAD_START_PER_OPERATION * table.size * REPAIR_SHARE.otherwise;
-    this.#credit = favorsExhaustiveSearch(table, model, budget) ? -headStart : this.#creditMax;
-    // A counterexample shrinks only through refutations.
-    if (budget.evidence?.purpose === 'minimization') return;
+    this.#credit = favorsExhaustiveSearch(table, model) ? -headStart : this.#creditMax;
+    // Evidence needs refutations, and prefixes that the exhaustive search has already got through.
+    if (budget.evidence !== undefined) return;
     const bytesMax = Math.min(budget.memoryBytesMax / 4, REPAIR_BYTES_MAX + 32 * table.size);
     this.#repair = new RepairSearch(table, this.#repairMeter, bytesMax);
   }
@@ -154,13 +154,9 @@ export class SearchPortfolio {
 }
 
 /** Whether the exhaustive search is likely to decide as soon as the repair search finds a witness. */
-function favorsExhaustiveSearch(
-  { size, completed }: Table,
-  model: Model,
-  budget: EngineBudget,
-): boolean {
-  // It has already got through the prefixes of a history that it refuted, and only it folds states.
-  if (budget.evidence !== undefined || model.folding !== undefined) return true;
+function favorsExhaustiveSearch({ size, completed }: Table, model: Model): boolean {
+  // Only that search folds states.
+  if (model.folding !== undefined) return true;
   if (completed < size) return size <= SMALL_HISTORY_OPS_MAX;
   // It hashes every state, which costs little for a number or a string.
   return size <= SHORT_HISTORY_OPS_MAX || typeof model.initial !== 'object';

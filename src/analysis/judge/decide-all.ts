@@ -55,8 +55,8 @@ export interface DecideOptions extends KeyCheckOptions {
 
 /** The minimum work that justifies worker threads: about twice a thread's startup time. */
 const WORKER_START_DELAY_NS = 60 * MILLISECOND;
-/** A worker also has to load and compile a custom model. */
-const CUSTOM_WORKER_START_DELAY_NS = 300 * MILLISECOND;
+/** A worker also has to load a custom model, and to optimize the search anew. */
+const CUSTOM_WORKER_START_DELAY_NS = 800 * MILLISECOND;
 /** With fewer keys, the fixed cost of each key adds up to little. */
 const MANY_KEYS_MIN = 1_000;
 /** A slow model must not let one small key starve the others, or block the event loop. */
