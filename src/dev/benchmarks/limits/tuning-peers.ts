@@ -13,13 +13,13 @@ import { DevCluster } from '../../nodes.ts';
 import { median } from '../checker/measure.ts';
 
 const PEER_PAIRS = 3;
-const LOAD = '--keys 1000000 --value-size 100B --connections 16';
+const LOAD = '--value-size 100B --connections 16';
 
 interface Tuning {
   readonly name: 'postgres' | 'redis';
   /** The release to download, instead of the default one. */
   readonly version?: string;
-  readonly operations: string;
+  readonly load: string;
   readonly common: Readonly<Record<string, string>>;
   readonly setting: string;
   readonly values: readonly [string, string];
@@ -35,7 +35,7 @@ async function compareWithPeer({ id, log }: ScenarioContext, tuning: Tuning): Pr
   await using directory = await createTempDirectory();
   await chmod(directory.path, 0o755);
   const pairs = [...Object.entries(common), ...values.map((value) => [setting, value])];
-  const line = `compare --target ${release} --nodes 1 --operations ${tuning.operations} ${LOAD} ${pairs.map((pair) => `--set ${pair.join('=')}`).join(' ')} --max-time 6m`;
+  const line = `compare --target ${release} --nodes 1 ${tuning.load} ${LOAD} ${pairs.map((pair) => `--set ${pair.join('=')}`).join(' ')} --max-time 6m`;
   const { sentence, decision, primary } = await createJsonCaller(
     id,
     directory.path,
@@ -86,20 +86,20 @@ async function compareWithPeer({ id, log }: ScenarioContext, tuning: Tuning): Pr
 export const tuningPostgres: Scenario = {
   name: 'tuning-postgres',
   promise:
-    'on a million rows, gong compare finds the effect of shared_buffers with the direction that pgbench finds',
+    'on 300,000 rows, gong compare finds the effect of shared_buffers with the direction that pgbench finds',
   needs: ['postgres'],
   run: (context) =>
     compareWithPeer(context, {
       name: 'postgres',
       version: '18',
-      operations: 'read',
+      load: '--operations read --keys 300000 --warmup 3s',
       // Direct I/O keeps the page cache from serving the reads that miss the buffers.
       common: { 'postgres.isolation': 'read-committed', 'postgres.server.debug_io_direct': 'data' },
       setting: 'postgres.server.shared_buffers',
-      values: ['8MB', '512MB'],
+      values: ['2MB', '512MB'],
       peer: 'pgbench',
       async measure(runPeer) {
-        await runPeer('-U gong -i -q -s 10 gong');
+        await runPeer('-U gong -i -q -s 3 gong');
         const read = (): Promise<string> => runPeer('-U gong -n -S -c 16 -T 5 gong');
         // The first run fills the buffers.
         await read();
@@ -116,7 +116,7 @@ export const tuningRedis: Scenario = {
   run: (context) =>
     compareWithPeer(context, {
       name: 'redis',
-      operations: 'write',
+      load: '--operations write --keys 1000000',
       common: {},
       setting: 'redis.fsync',
       values: ['always', 'everysec'],
