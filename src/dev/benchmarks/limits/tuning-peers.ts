@@ -35,7 +35,7 @@ async function compareWithPeer({ id, log }: ScenarioContext, tuning: Tuning): Pr
   await using directory = await createTempDirectory();
   await chmod(directory.path, 0o755);
   const pairs = [...Object.entries(common), ...values.map((value) => [setting, value])];
-  const line = `compare --target ${release} --nodes 1 ${tuning.load} ${LOAD} ${pairs.map((pair) => `--set ${pair.join('=')}`).join(' ')} --max-time 6m`;
+  const line = `compare --target ${release} --nodes 1 ${tuning.load} ${LOAD} ${pairs.map((pair) => `--set ${pair.join('=')}`).join(' ')} --max-time 4m`;
   const { sentence, decision, primary } = await createJsonCaller(
     id,
     directory.path,
@@ -92,7 +92,8 @@ export const tuningPostgres: Scenario = {
     compareWithPeer(context, {
       name: 'postgres',
       version: '18',
-      load: '--operations read --keys 300000 --warmup 3s',
+      // On two cores, single reads saturate the load generator before the server.
+      load: '--operations scan --keys 300000',
       // Direct I/O keeps the page cache from serving the reads that miss the buffers.
       common: { 'postgres.isolation': 'read-committed', 'postgres.server.debug_io_direct': 'data' },
       setting: 'postgres.server.shared_buffers',
