@@ -26,6 +26,6 @@ function isRecordList(pairs: unknown): boolean {
 
 function isMapOf(value: unknown, isMember: (member: unknown) => boolean): boolean {
   if (!isMessageBody(value)) return false;
-  for (const name in value) if (!isMember(value[name])) return false;
+  for (const name of Object.keys(value)) if (!isMember(value[name])) return false;
   return true;
 }
