@@ -50,3 +50,5 @@ export { describeAssertion, isFailedAssertion } from './models/assertions.ts';
 export { formatTruncatedValue } from './models/register.ts';
 export { impliesLevel } from './transactions/levels.ts';
 export { lowerBound } from './lower-bound.ts';
+
+export { MARK_FUNCTION, withDeadlines, withRollbacks } from './models/marked-model.ts';

@@ -51,8 +51,29 @@ export interface Weakness {
   /** Restricts it to violations with this event between the write and the operation that missed it. */
   readonly needs?: WeaknessCondition | undefined;
   /**
+   * For `lost-write` with `faults` or `needs`: only the writes of this time before the event may be
+   * lost. Time under another fault does not count. By default, all earlier writes may be lost.
+   */
+  readonly windowNs?: number | undefined;
+  /**
    * True if the anomaly requires a leader change, and a deposed leader that is still running, which a
    * leader kill rules out.
    */
   readonly needsOldLeader?: boolean | undefined;
+}
+
+/** Explains why a declaration cannot have its `windowNs`. Without `allows`, it allows every kind. */
+export function findWindowProblem(
+  declaration: Readonly<Partial<Record<keyof Weakness, unknown>>>,
+): string | undefined {
+  const { windowNs, allows, faults, needs, needsOldLeader } = declaration;
+  if (windowNs === undefined) return undefined;
+  const isTime = typeof windowNs === 'number' && Number.isFinite(windowNs);
+  if (!isTime || (windowNs < 1e6 && windowNs !== 0))
+    return 'windowNs must be 0 or at least 1 ms in nanoseconds, such as 1e9 for one second';
+  if (Array.isArray(allows) && !allows.includes('lost-write'))
+    return 'windowNs limits a loss, so the kinds must include lost-write';
+  return (faults ?? needs) === undefined && needsOldLeader !== true
+    ? 'windowNs needs the event that causes the loss, such as "faults": ["kill"]'
+    : undefined;
 }

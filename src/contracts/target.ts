@@ -277,6 +277,8 @@ export type ConsistencyPromise = (
       readonly allows?: readonly AnomalyKind[] | undefined;
       /** See `Weakness.needs`. */
       readonly needs?: WeaknessCondition | undefined;
+      /** See `Weakness.windowNs`. */
+      readonly windowNs?: number | undefined;
       /** See `Weakness.needsOldLeader`. */
       readonly needsOldLeader?: boolean | undefined;
     }

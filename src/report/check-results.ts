@@ -6,13 +6,14 @@ import { describeClusterFinding, exitCodeOfFinding, findingHeadline } from './cl
 import { describeKnownFailure, formatKnownFailureLines } from './known-failures.ts';
 import { describeNodeExit, hasCrashed } from './node-exit.ts';
 import type { RunResults } from './record.ts';
-import { describeAnomaly } from './text/anomalies.ts';
+import { describeAnomaly, describeUndecidedLoss } from './text/anomalies.ts';
 import { describeAuditOmission } from './text/audit.ts';
 import { describeUntestedFailover } from './text/faults.ts';
 import { describeEarlyStop } from './text/run-details.ts';
 import { describeThreshold, exitCodeOfThreshold, listThresholdResults } from './thresholds.ts';
 import { viewVerdict } from './verdicts/index.ts';
 import { describeLingeringDamage } from './lingering-damage.ts';
+import { readExcuseDecision } from '../results/excuses.ts';
 
 /** Only this many crashes show their log lines, because a crash loop would fill the screen. */
 const CRASHES_WITH_LOGS_MAX = 5;
@@ -25,7 +26,7 @@ const LISTED_CRASHES_MAX = 20;
  */
 export function listCheckResults(
   run: RunResults,
-  isExcused: boolean = wereViolationsExcused(run),
+  isExcused: boolean = readExcuseDecision(run.outcome).isApplied,
 ): readonly CheckResult[] {
   return [
     ...inSuite('history', listHistoryResults(run, isExcused)),
@@ -47,28 +48,32 @@ export function hasStalled({ findings }: Pick<RunResults, 'findings'>): boolean 
   return findings.some(({ severity }) => severity === 'stall');
 }
 
-/** The exit code of a violation precedes all others, so any other code shows that an excuse applied. */
-export function wereViolationsExcused({ outcome }: Pick<RunResults, 'outcome'>): boolean {
-  const { expectations, anomalies = [], exit } = outcome ?? {};
-  const isDocumented = anomalies.length > 0 && anomalies.every((one) => one.excusedBy !== null);
-  return expectations?.excuses === true || (isDocumented && exit !== EXIT.violation);
-}
-
 /** SAFETY: the verdict decides the exit code, so that no view can turn a violation into a pass. */
 function listHistoryResults(run: RunResults, excuses: boolean): readonly SuiteResult[] {
   const { verdict } = run;
   if (verdict === undefined) return [];
-  const view = viewVerdict(verdict);
-  const own = exitCodeOfVerdict(verdict, { excuses });
+  const [view, losses] = [viewVerdict(verdict), run.outcome?.losses];
+  const own = exitCodeOfVerdict(verdict, { excuses }, losses);
   const exit = own !== EXIT.violation && hasStalled(run) ? EXIT.pass : own;
   const status = exit === EXIT.violation ? 'failed' : 'undecided';
   // The entries of `--expect` have their own annotations.
-  const isKnown = run.outcome?.expectations?.excuses === true;
+  const isKnown = readExcuseDecision(run.outcome).coveredBy === 'expectation';
   const results = view.listResults(run).map((one): SuiteResult => {
     if (one.status !== 'failed' || !excuses) return one.status === status ? { ...one, exit } : one;
     const sentence = `${isKnown ? 'known' : 'documented'}; ${one.sentence}`;
     return { ...one, status: 'excused', sentence, title: isKnown ? undefined : one.title };
   });
+  if (exit === EXIT.unknown && losses?.undecided !== undefined) {
+    const sentence = describeUndecidedLoss(losses.undecided);
+    results.push({
+      status,
+      exit,
+      name: 'loss windows',
+      type: 'unknown',
+      title: 'Unknown',
+      sentence,
+    });
+  }
   const isShown = exit === EXIT.pass || results.some((one) => one.status === status);
   return isShown ? results : [...results, { status, exit, sentence: view.headline }];
 }

@@ -23,6 +23,7 @@ import { markVacuousVerdictUnknown } from '../results/nothing-proved.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 import { viewVerdict } from './verdicts/index.ts';
 import { describeLingeringDamage } from './lingering-damage.ts';
+import type { ExcuseDecision, LossCheck } from '../results/excuses.ts';
 
 /**
  * The schema version of the `--json` documents. It changes when a field is removed or changes its
@@ -96,6 +97,10 @@ export interface RunJson {
   readonly anomalies: readonly AnomalyKindTally[] | null;
   /** The same violations by diagnosis. Null if the run did not finish. */
   readonly diagnoses: readonly Diagnosis[] | null;
+  /** Present if the history has violations. */
+  readonly excuses?: ExcuseDecision;
+  /** Present if a declared loss may explain a violation. */
+  readonly losses?: LossCheck;
   /** Present only for several workloads: this object for each one. The verdict, the statistics and the other results above are then those of the worst workload. */
   readonly workloads?: readonly RunJson[];
 }
@@ -190,6 +195,8 @@ export function buildRunJson(facts: RunResults, identity: RunIdentifyingFields):
     expectations: outcome?.expectations ?? null,
     anomalies: outcome?.anomalies ?? null,
     diagnoses: outcome?.diagnoses ?? null,
+    ...(outcome?.excuses && { excuses: outcome.excuses }),
+    ...(outcome?.losses && { losses: outcome.losses }),
     ...(facts.workloads && {
       workloads: facts.workloads.map((one) =>
         buildRunJson(one, { ...identity, workload: one.name, directory: one.directory }),

@@ -14,6 +14,7 @@ import { BENCH_WORKLOAD_NAME, findFastestMeasurement } from './bench.ts';
 import { readBenchmark, readStatistics, readVerdict } from './documents.ts';
 import { JSON_SCHEMA_VERSION, type ListedRun, type RunListJson } from './json.ts';
 import { viewVerdict } from './verdicts/index.ts';
+import { nameAppliedExcuse } from '../results/excuses.ts';
 
 /** The outcome is the last line of the cluster log, so only its tail is read. */
 const LOG_TAIL_BYTES = 256 * 1024;
@@ -168,7 +169,7 @@ export function formatListedExit({
 
 function formatRunOutcomeLabel(outcome: RunOutcome | undefined): string {
   if (outcome === undefined) return UNFINISHED_MEANING;
-  if (outcome.exit === 0 && outcome.expectations?.excuses === true) return 'known';
+  if (outcome.exit === 0 && nameAppliedExcuse(outcome) === 'known') return 'known';
   return exitCodeName(outcome.exit);
 }
 

@@ -149,9 +149,10 @@ async function readWorkloads(
 }
 
 /** Diagnoses the violations of a run that did not store its diagnoses. */
-export function assessStoredRun(run: LoadedRunDirectory): Promise<ViolationAssessment> {
+export async function assessStoredRun(run: LoadedRunDirectory): Promise<ViolationAssessment> {
   const documented = readDocumentedAnomalies(run.manifest);
-  return assessViolations(run.paths, run.verdict, documented, () => run.outcome?.expectations);
+  const expectations = () => run.outcome?.expectations;
+  return (await assessViolations(run.paths, run.verdict, documented, expectations)).assessment;
 }
 
 /** A run writes a verdict only if it has a history. */

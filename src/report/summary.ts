@@ -14,7 +14,7 @@ import { describeFault } from './text/faults.ts';
 import { describeFailurePlace, describeStorageUsage } from './text/storage.ts';
 import { describeOptionalCounts } from './text/messages.ts';
 import { describeDiagnosis, formatDiagnosisCounts } from './text/diagnosis.ts';
-import { describeAnomaly } from './text/anomalies.ts';
+import { describeAnomaly, describeLossCheck } from './text/anomalies.ts';
 import { codeBlock, escapeMarkdown, markdownTable } from './markdown.ts';
 import { opsCsvSkippedNote } from './ops-csv-limit.ts';
 import type { ReportFileWriter } from './format.ts';
@@ -35,10 +35,11 @@ import { formatStalenessReport, deviatesFromSingleCopy } from './text/stale-read
 import { describeStoredStaleness } from './text/staleness.ts';
 import { describeRunExit } from './text/run-details.ts';
 import { type CheckResult, listLines, selectSuite } from './check-result.ts';
-import { listCheckResults, wereViolationsExcused } from './check-results.ts';
+import { listCheckResults } from './check-results.ts';
 import { viewVerdict } from './verdicts/index.ts';
 import { formatPageAsMarkdown } from './text/result-page.ts';
 import { buildWorkloadsPage } from './workloads-page.ts';
+import { nameAppliedExcuse } from '../results/excuses.ts';
 
 /** These limits keep the summary readable and far below GitHub's limit of 1 MiB per step. */
 const LISTED_FAULTS_MAX = 100;
@@ -70,6 +71,7 @@ export function summaryMarkdown(
       ),
     ),
     bulletSection('Violations by kind', (record.outcome?.anomalies ?? []).map(describeAnomaly)),
+    bulletSection('Loss windows', describeLossCheck(record.outcome?.losses)),
     section,
     bulletSection('Protocol and progress', listLines(results, 'protocol')),
     crashesSection(selectSuite(results, 'nodes')),
@@ -94,12 +96,10 @@ function headlineSection(record: LoadedRunDirectory): readonly string[] {
     record.bench === undefined || verdict?.valid === false
       ? runHeadline(record)
       : `${describeBenchHeadline(record.bench, manifest)}; canary clients: ${runHeadline(record)}`;
-  const known =
-    outcome?.expectations?.excuses === true
-      ? ', known failure'
-      : wereViolationsExcused(record)
-        ? ', documented weakness'
-        : '';
+  const excuse = nameAppliedExcuse(outcome);
+  const known = excuse
+    ? { known: ', known failure', documented: ', documented weakness' }[excuse]
+    : '';
 
   const lines = [`# Gong: ${escapeMarkdown(items)}${known} (${describeRunExit(record)})`];
   if (manifest?.plantedBug !== undefined) {

@@ -14,6 +14,7 @@ import { LineWriter } from './line-writer.ts';
 import type { PLANTED_BUG_EVENT_NAME } from './planted-bug.ts';
 import { readCompleteLines } from './complete-lines.ts';
 import type { CatchUpRecord } from './catch-up.ts';
+import type { ExcuseDecision, LossCheck } from './excuses.ts';
 
 /** The status that a node reported. Fields that it did not report are null. */
 export interface ObservedStatus {
@@ -114,6 +115,10 @@ export interface RunOutcome {
   /** The violations by kind and by diagnosis. `readRunRecord` adds them to older runs. */
   readonly anomalies?: readonly AnomalyKindTally[];
   readonly diagnoses?: readonly Diagnosis[];
+  /** Absent without violations, and in older runs; see `readExcuseDecision`. */
+  readonly excuses?: ExcuseDecision;
+  /** Present if a violation may be a documented or known loss. */
+  readonly losses?: LossCheck;
 }
 
 interface ProbedNode {

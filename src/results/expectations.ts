@@ -10,6 +10,8 @@ export interface KnownViolationEntry {
   readonly kinds?: readonly AnomalyKind[];
   /** Restricts the entry to runs with one of these faults or effects, such as `kill:all`. */
   readonly faults?: readonly string[];
+  /** See `Weakness.windowNs`. */
+  readonly windowNs?: number;
   /** Restricts the entry to this key. */
   readonly key?: string;
   /** Restricts the entry to the invariant of this name. */

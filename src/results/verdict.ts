@@ -129,6 +129,8 @@ export interface NonLinearizableKeyReport {
   readonly couldNotPlace: ReportedOperation;
   /** Null if the budget left no time to compute a counterexample. */
   readonly counterexample: ReportedCounterexample | null;
+  /** The evidence is from the history in which the windows of a documented loss are weakened. */
+  readonly isBeyondLoss?: true;
   /** A proof by counting. Present only if there is no small counterexample. */
   readonly writeShortage?: ReportedWriteShortage;
   /** The stalest reads in descending order, at most `LISTED_STALE_READS_MAX`. */
@@ -209,7 +211,7 @@ export interface JudgeVerdict {
   readonly isRearranged?: boolean;
   /**
    * At most `REPORTED_FAILURES_MAX` invalid keys, ordered by the position of their violation: the earliest
-   * ones, and always the key of `stale.worst`.
+   * ones, and always the key of `stale.worst`. Those with `isBeyondLoss` precede them.
    */
   readonly failures: readonly NonLinearizableKeyReport[];
   /** The provably stale reads of all invalid keys. */
@@ -246,6 +248,7 @@ export function failuresInOrder({
   failures,
   stale,
 }: Pick<JudgeVerdict, 'failures' | 'stale'>): readonly NonLinearizableKeyReport[] {
+  if (failures[0]?.isBeyondLoss === true) return failures;
   return [
     ...failures.filter((failure) => isStaleReadOnFailedKey(failure, stale.worst)),
     ...failures.filter((failure) => !isStaleReadOnFailedKey(failure, stale.worst)),
@@ -256,7 +259,7 @@ function isStaleReadOnFailedKey(
   failure: NonLinearizableKeyReport,
   stale: ReportedStaleRead | null,
 ): boolean {
-  return stale !== null && failure.key === stale.read.key;
+  return stale !== null && failure.key === stale.read.key && failure.isBeyondLoss !== true;
 }
 
 /** The operation that best illustrates an invalid key, with its node and the active faults. */

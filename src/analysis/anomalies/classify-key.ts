@@ -1,5 +1,4 @@
 import { type Model, MODELS, type Operation } from '../../../checker/index.ts';
-import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { defined } from '../../lib/assert.ts';
 import { findCollectionViolations } from './collections.ts';
 import { doAllReadsMissWrites, selectConclusiveFinalReads } from './convergence.ts';
@@ -50,13 +49,6 @@ const ANOMALY_RULES_BY_MODEL: ReadonlyMap<string, readonly ClassificationRule[]>
 
 export function hasClassificationRules({ name }: Model): boolean {
   return ANOMALY_RULES_BY_MODEL.has(name);
-}
-
-/** Whether all operations that follow a lost write get a kind that its excuse covers. */
-export function excusesEffectsOfLosses(model: string, allows: readonly AnomalyKind[]): boolean {
-  // After a lost removal or acquisition, the store delivers the element or the token again.
-  const redelivers = model === 'queue' || model === 'lease-lock';
-  return model !== 'txn-kv' && (!redelivers || allows.includes('duplicate'));
 }
 
 /** Maps `lagging-register` to the `cas-register` that it relaxes, whose rules classify it. */

@@ -27,10 +27,13 @@ import { type AfterLeaderKillPredicate, makeLeaderKillPredicate } from './leader
 import { isLinearizable, type SearchLimits } from './relaxation.ts';
 import { listIsolationViolations, classifyWithLostWrites } from './transactions.ts';
 import { KeyViolationCollector, type ViolationGroup } from './violation.ts';
+import type { ClusterEvent } from '../../results/cluster-log.ts';
 
 export interface ClassifyOptions extends AnalysisLimits {
   /** Whether the target admits that its reads may be stale. */
   readonly hasWeakReads: boolean;
+  /** The file with the model or the invariants, if the user has named one. */
+  readonly checkFile?: string | undefined;
   /** See `ConsistencyPromise`. */
   readonly leaderServesReads?: boolean | undefined;
 }
@@ -44,6 +47,9 @@ export interface RunViolationsAndFaults {
 /** What the files of a run show about its cluster, for the classification of its violations. */
 export interface RunEvidence extends ClassifyOptions {
   readonly history: string;
+  /** The operations to classify instead of those in `history`. */
+  readonly columns?: Columns | undefined;
+  readonly events: readonly ClusterEvent[];
   readonly finalReadsNs: number;
   readonly auditRoundsNs: readonly number[];
   readonly followsLeaderKill: AfterLeaderKillPredicate;
@@ -62,6 +68,7 @@ export async function readRunEvidence(
   return {
     ...options,
     history: paths.history,
+    events,
     finalReadsNs,
     auditRoundsNs,
     followsLeaderKill: makeLeaderKillPredicate(events),
@@ -72,9 +79,15 @@ export async function readRunEvidence(
 }
 
 /** Returns undefined if the history is missing or damaged, or if the budget ends. */
-async function readColumns(path: string, allowance: AnalysisBudget): Promise<Columns | undefined> {
+async function readColumns(
+  run: RunEvidence,
+  allowance: AnalysisBudget,
+): Promise<Columns | undefined> {
+  if (run.columns !== undefined) return run.columns;
   try {
-    const { columns } = await readHistory(path, { onRead: () => allowance.throwIfExhausted() });
+    const { columns } = await readHistory(run.history, {
+      onRead: () => allowance.throwIfExhausted(),
+    });
     allowance.recordReadTime();
     return columns;
   } catch (error) {
@@ -88,7 +101,7 @@ export async function classifyTransactions(
   run: RunEvidence,
 ): Promise<readonly ViolationGroup[]> {
   const [allowance, isOfBalances] = [new AnalysisBudget(run), result.by === 'balances'];
-  const columns = isOfBalances ? undefined : await readColumns(run.history, allowance);
+  const columns = isOfBalances ? undefined : await readColumns(run, allowance);
   const matcher = new PatternMatcher(run.cluster, run.hasWeakReads, columns);
   const violations = columns
     ? classifyWithLostWrites(result, columns, { ...run, matcher }, allowance)
@@ -104,7 +117,7 @@ export async function classifyKeys(
   run: RunEvidence,
 ): Promise<readonly ViolationGroup[]> {
   const allowance = new AnalysisBudget(run);
-  const columns = await readColumns(run.history, allowance);
+  const columns = await readColumns(run, allowance);
   const matcher = new PatternMatcher(run.cluster, run.hasWeakReads, columns);
   const violations = columns
     ? await classifyInvalidKeys(columns, verdict, { ...run, matcher }, allowance)
@@ -219,14 +232,26 @@ function makeUnclassifiedViolations(
   verdict: JudgeVerdict,
   classified: ReadonlySet<string | null>,
 ): readonly ViolationGroup[] {
+  const isUnclassified = MODELS.has(verdict.model);
   const named = findViolatingOperations(verdict)
     .filter(({ key }) => !classified.has(key))
     .map(({ key, operation: { f }, sentence }): ViolationGroup => {
-      return { kind: 'other', key, f, count: 1, explanation: sentence, tallies: [] };
+      return {
+        kind: 'other',
+        key,
+        f,
+        count: 1,
+        explanation: sentence,
+        tallies: [],
+        isUnclassified,
+      };
     });
   const count = verdict.keys.invalid - classified.size - named.length;
   const explanation = `${count} more keys are not linearizable`;
   return count > 0
-    ? [...named, { kind: 'other', key: null, f: null, count, explanation, tallies: [] }]
+    ? [
+        ...named,
+        { kind: 'other', key: null, f: null, count, explanation, tallies: [], isUnclassified },
+      ]
     : named;
 }

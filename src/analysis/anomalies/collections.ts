@@ -62,11 +62,8 @@ export function findCollectionViolations(
   const acknowledged = [...adds].filter(
     ([element, add]) => add.outcome === 'ok' && !gone.has(element),
   );
-  const lost = [...adds].filter(([element]) => gone.has(element));
   for (const read of reads) {
     const elements = elementsOf(read);
-    const newestLost = lost.findLast(([e, add]) => add.return < read.invoke && !elements.has(e));
-    if (newestLost !== undefined) evidence.addMissOfLostWrite(read, newestLost[1]);
     const missed = acknowledged.filter(([e, add]) => add.return < read.invoke && !elements.has(e));
     const unseen = missed.filter(([element]) => lastSeen(element) < read.return);
     const [element, add] = unseen[0] ?? missed[0] ?? [];

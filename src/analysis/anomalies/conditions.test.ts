@@ -1,12 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Weakness } from '../../contracts/anomaly.ts';
 import { SECOND } from '../../lib/duration.ts';
-import type { ClusterEvent } from '../../results/cluster-log.ts';
-import { ConditionTimeline } from './conditions.ts';
-import { ClusterTimeline } from './diagnosis/cluster-timeline.ts';
-import { summarizeViolations } from './excuses.ts';
-import { classifyEvents } from './testing/simulated-run.ts';
 import { buildSequentialHistory, type Step } from './testing/steps.ts';
+import { assessHistory } from '../losses/testing/assess-history.ts';
 
 /** One letter for each second from 0: `L`eader, `f`ollower, `c`andidate, `-` unreachable, `?` without a role. */
 function probe(node: string, roles: string, terms: (second: number) => number = () => 1) {
@@ -31,17 +27,16 @@ async function isExcused(
   model = 'register',
   run: { hasWeakReads: boolean; finalReadsNs?: number } = { hasWeakReads: true },
 ): Promise<boolean> {
-  const events = log.toSorted((a, b) => a.time - b.time) as ClusterEvent[];
-  const conditions = new ConditionTimeline(events, new ClusterTimeline(events));
   const history = buildSequentialHistory(
     steps.map(([, step]) => ({ key: 'k', ...step })),
   ).events.map((event, i) => ({ ...event, time: (steps[i >> 1]?.[0] ?? 0) * SECOND + i }));
-  const violations = await classifyEvents(model, history, { conditions, ...run });
-  expect(violations).not.toEqual([]);
-  const weaknesses: Weakness[] = [{ allows: ['stale-read'], note: 'documented', ...weakness }];
-  const faults = events.filter((event) => event.type === 'inject');
-  const context = { verdict: undefined, faults, expectations: null, weaknesses };
-  return summarizeViolations(violations, context).every(({ excusedBy }) => excusedBy !== null);
+  const { result } = await assessHistory({ model }, history, {
+    ...run,
+    log: log.toSorted((a, b) => a.time - b.time),
+    weaknesses: [{ allows: ['stale-read'], ...weakness }],
+  });
+  expect(result).toMatch(/excused|rejected/);
+  return result === 'excused';
 }
 
 const staleRead = (writtenAt: number, readAt: number): (readonly [number, Step])[] => [

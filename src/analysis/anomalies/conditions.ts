@@ -2,11 +2,10 @@ import type { Operation } from '../../../checker/index.ts';
 import { WEAKNESS_CONDITIONS, type WeaknessCondition } from '../../contracts/anomaly.ts';
 import { countValuesBelow } from '../../lib/binary-search.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
-import { makeInterval, mergeIntervals, type TimeInterval } from '../statistics/time-interval.ts';
 import type { ClusterTimeline, Leadership } from './diagnosis/cluster-timeline.ts';
 import { STEP_DOWN_GRACE_NS } from './leader-kills.ts';
 
-type Interval = readonly [fromNs: number, toNs: number];
+export type Interval = readonly [fromNs: number, toNs: number];
 type Timed = Pick<Operation, 'invokeTime' | 'returnTime'>;
 
 /** The relation of a violation to the events that an excuse may require. */
@@ -15,15 +14,14 @@ export interface ViolationTiming {
   readonly unmetConditions?: readonly WeaknessCondition[] | undefined;
   /** The number of faults that began before the violation was evident. By default, all did. */
   readonly precedingFaults?: number | undefined;
-  /** The indexes of the restarts from which the store had recovered before the missed write began. */
-  readonly recoveredFaults?: readonly number[] | undefined;
 }
 
 /** Shows when the events occurred that a documented weakness may need, as far as the probes saw them. */
 export class ConditionTimeline {
   readonly #intervals: Readonly<Record<WeaknessCondition, readonly Interval[]>>;
   readonly #injectionsNs: readonly number[];
-  readonly #recoveriesNs: readonly number[];
+  /** The times in which a fault was active, or a node was down or did not follow the leader, by their starts. */
+  readonly disturbances: readonly Interval[];
 
   constructor(events: readonly ClusterEvent[], cluster: ClusterTimeline) {
     const loadNs = events.find((one) => one.type === 'stage' && one.stage === 'run')?.time ?? 0;
@@ -45,42 +43,27 @@ export class ConditionTimeline {
       eviction: underLoad(listEvictions(events)),
     };
     this.#injectionsNs = events.flatMap((one) => (one.type === 'inject' ? one.time : []));
-    // A replica may lag for any time after a fault of another kind.
-    const injections = events.filter((one) => one.type === 'inject');
-    const disturbances = [
+    this.disturbances = [
       ...listFaults(events),
-      ...outages,
+      // A node that never returns serves nothing.
+      ...outages.filter(([, toNs]) => toNs < Infinity),
       ...this.#intervals['leader-change'],
+      ...underLoad(listStrayFollowers(events)),
     ].toSorted(([a], [b]) => a - b);
-    this.#recoveriesNs = injections.map((one) =>
-      mayRestart(one) ? findRecoveryNs(one.time, disturbances) : Infinity,
-    );
   }
 
-  /** Returns the intervals with a restart or a leader change, in order and without overlaps. */
-  listEventsBefore(endNs: number): readonly TimeInterval[] {
-    const events = Object.values(this.#intervals)
-      .flat()
-      .filter(([fromNs]) => fromNs < endNs);
-    return mergeIntervals(
-      events.map(([fromNs, toNs]) => makeInterval(fromNs, Math.min(toNs, endNs))),
-    );
+  listEvents(condition: WeaknessCondition): readonly Interval[] {
+    return this.#intervals[condition];
   }
 
   /** Returns the timing of a violation that the operations prove without any later operation. */
   findTiming(operations: readonly Timed[]): ViolationTiming {
     if (operations.length === 0) return {};
     const endNs = operations.reduce((max, { returnTime }) => Math.max(max, returnTime), -Infinity);
-    const startNs = operations.reduce((min, { invokeTime }) => Math.min(min, invokeTime), Infinity);
     return {
       unmetConditions: this.listUnmet(operations),
-      recoveredFaults: this.listRecoveredBefore(startNs),
       precedingFaults: countValuesBelow(this.#injectionsNs, endNs),
     };
-  }
-
-  listRecoveredBefore(timeNs: number): readonly number[] {
-    return this.#recoveriesNs.flatMap((recoveredNs, i) => (recoveredNs < timeNs ? i : []));
   }
 
   /** Returns the conditions that did not occur from the first of the operations to the last, or without operations in the whole run. */
@@ -103,20 +86,23 @@ export class ConditionTimeline {
   }
 }
 
-/** Returns the end of the first grace period after a fault without any of the sorted disturbances. */
-function findRecoveryNs(faultNs: number, disturbances: readonly Interval[]): number {
-  return disturbances.reduce(
-    (endNs, [fromNs, toNs]) =>
-      fromNs <= endNs ? Math.max(endNs, toNs + STEP_DOWN_GRACE_NS) : endNs,
-    faultNs,
-  );
+/** Lists the times in which a follower still followed a node that had ceased to lead. */
+function listStrayFollowers(events: readonly ClusterEvent[]): readonly Interval[] {
+  const last = new Map<string, { readonly time: number; readonly role: string | null }>();
+  return events.flatMap((one) => {
+    if (one.type !== 'status') return [];
+    const before = last.get(one.node) ?? one;
+    last.set(one.node, one);
+    const isStray = one.role === 'follower' && last.get(one.leader ?? '')?.role === 'follower';
+    return isStray ? [[before.time, one.time] as const] : [];
+  });
 }
 
 function mayRestart({ effects }: Extract<ClusterEvent, { type: 'inject' }>): boolean {
   return effects.includes('may-restart-node');
 }
 
-function listFaults(events: readonly ClusterEvent[]): readonly Interval[] {
+export function listFaults(events: readonly ClusterEvent[]): readonly Interval[] {
   const healedNs = new Map(
     events.flatMap((one) =>
       one.type === 'fault' && one.outcome === 'injected' ? [[one.fault, one.healedNs]] : [],

@@ -90,9 +90,7 @@ export function findCounterViolations(
           () => `missed ${evidence.describeOperation(other)}`,
           missed === undefined ? { others: [other] } : { missed, newestMissed },
         );
-    } else if (newestMissed !== undefined && lost > 0 && finalReads.includes(operation)) {
-      evidence.addMissOfLostWrite(operation, newestMissed);
-    } else if (missed !== undefined) {
+    } else if (missed !== undefined && !(lost > 0 && finalReads.includes(operation))) {
       const later = highestLater.highestBefore(-operation.return);
       // If later increments reached the sum again, that sum does not show that the first one survived.
       const lowest = lowestLater.highestBefore(-missed.return);

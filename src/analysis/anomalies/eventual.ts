@@ -19,20 +19,6 @@ export function listEventualViolations(
       first?.invokeTime ?? 0,
       last?.returnTime ?? Infinity,
     ];
-    const { lastBeforeLoss } = anomaly;
-    // Reads may lag, so a loss is evident only at the end of the run.
-    const unmetConditions = conditions.listUnmetBetween(
-      lastBeforeLoss?.invokeTime ?? -Infinity,
-      Infinity,
-    );
-    const facts =
-      lastBeforeLoss &&
-      lastBeforeLoss.line !== first?.line &&
-      unmetConditions.length > conditions.listUnmet([]).length
-        ? [
-            `the last loss occurred at or after ${lastBeforeLoss.description} (line ${lastBeforeLoss.line})`,
-          ]
-        : [];
     const example = (): DiagnosisExample => ({
       anomaly: name,
       key,
@@ -40,8 +26,8 @@ export function listEventualViolations(
       explanation: sentence,
       operations,
       line,
-      facts,
-      furtherFacts: facts,
+      facts: [],
+      furtherFacts: [],
       faults: listFaultIndexes({ cluster }, fromNs, toNs),
       ...(typicalCause !== null && { typicalCause }),
     });
@@ -52,14 +38,11 @@ export function listEventualViolations(
       f: null,
       count,
       explanation: sentence,
-      ...(diagnosis === 'lease-timing'
-        ? conditions.findTiming([{ invokeTime: fromNs, returnTime: toNs }])
-        : {
-            unmetConditions,
-            recoveredFaults: conditions.listRecoveredBefore(
-              lastBeforeLoss?.invokeTime ?? -Infinity,
-            ),
-          }),
+      ...(diagnosis === 'lease-timing' && {
+        ...conditions.findTiming([{ invokeTime: fromNs, returnTime: toNs }]),
+        isUnrelatedToLoss: true,
+      }),
+      lostAfterNs: anomaly.lastBeforeLoss?.invokeTime,
       ...(diagnosis === 'broken-invariant' && { invariant: name }),
       tallies: [tally],
     };

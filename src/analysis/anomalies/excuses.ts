@@ -27,10 +27,9 @@ const IMPLIED_ANOMALY_KINDS: Partial<Record<AnomalyKind, readonly AnomalyKind[]>
 
 function allowsAnomalyKind(
   allowed: readonly AnomalyKind[],
-  { kind, suspectedKind, isLossRefuted = false }: ViolationGroup,
+  { kind, suspectedKind }: ViolationGroup,
 ): boolean {
-  const applicable = allowed.filter((each) => !isLossRefuted || each !== 'lost-write');
-  return applicable.some(
+  return allowed.some(
     (each) =>
       each === kind ||
       each === suspectedKind ||
@@ -51,85 +50,115 @@ export function wasFaultInjected(
   );
 }
 
-/** The limits of an `--expect` entry or of a documented weakness. Without `allows`, any kind fits. */
-type Excuse = Pick<KnownViolationEntry, 'key' | 'f' | 'invariant'> &
-  Omit<Weakness, 'allows' | 'note'> & { readonly allows: readonly AnomalyKind[] | undefined };
+export type Declaration = KnownViolationEntry | Weakness;
 
-/** Whether an `--expect` entry matches the violation, regardless of the entry's expiry date. */
-export function matchesKnownViolation(
-  entry: KnownViolationEntry,
-  violation: ViolationGroup,
-  context: ExpectedViolationContext,
-): boolean {
-  return coversViolation({ ...entry, allows: entry.kinds }, violation, context);
+/** An `--expect` entry, a weakness or a `weaker` promise. */
+export interface Excuse
+  extends Pick<KnownViolationEntry, 'key' | 'f' | 'invariant'>, Omit<Weakness, 'allows'> {
+  readonly source: NonNullable<AnomalyKindTally['excusedBy']>;
+  readonly declaration: Declaration;
+  /** Undefined if any kind fits. */
+  readonly allows: readonly AnomalyKind[] | undefined;
 }
 
-/** Whether the events that the excuse requires occurred at a time that can explain the violation. */
-function hasCause(
-  {
-    allows,
-    faults,
-    needsOldLeader = false,
-    needs = needsOldLeader ? 'leader-change' : undefined,
-  }: Excuse,
-  violation: ViolationGroup,
-  injected: readonly FaultDescription[],
-): boolean {
-  const { precedingFaults, recoveredFaults = [], unmetConditions = [] } = violation;
-  // A restart cannot lose a write that began after the recovery, but a restarted replica may still lag.
-  const isLoss = isAllowedOnlyAsLoss(allows, violation);
-  const causes = injected
-    .slice(0, precedingFaults)
-    .filter((_, i) => !isLoss || !recoveredFaults.includes(i));
-  return (
-    wasFaultInjected(faults, causes) &&
-    (needs === undefined || !unmetConditions.includes(needs)) &&
-    !(needsOldLeader && violation.followsLeaderKill === true)
-  );
+export function toExcuse(declaration: Declaration): Excuse {
+  if ('reason' in declaration) {
+    const { kinds: allows, reason: note } = declaration;
+    return { ...declaration, source: 'expectation', declaration, allows, note };
+  }
+  const { needsOldLeader, needs = needsOldLeader === true ? 'leader-change' : undefined } =
+    declaration;
+  return { ...declaration, source: 'promise', declaration, needs };
 }
 
-function isAllowedOnlyAsLoss(allows: Excuse['allows'], violation: ViolationGroup): boolean {
-  if (allows === undefined) return violation.kind === 'lost-write';
-  const others = allows.filter((kind) => kind !== 'lost-write' && kind !== 'lost-update');
-  return allows.includes('lost-write') && !allowsAnomalyKind(others, violation);
+export interface ExcuseContext extends ExpectedViolationContext {
+  readonly expectations: Pick<KnownViolationsReport, 'entries'> | null | undefined;
+  readonly weaknesses: readonly Weakness[];
 }
 
-function coversViolation(
+/** Lists the entries that have not expired, and then the weaknesses. */
+export function listExcuses({
+  expectations,
+  weaknesses,
+}: Pick<ExcuseContext, 'expectations' | 'weaknesses'>): readonly Excuse[] {
+  const entries = expectations?.entries.flatMap((one) => (one.isExpired ? [] : one.expectation));
+  return [...(entries ?? []), ...weaknesses].map(toExcuse);
+}
+
+export function allowsLoss({ allows }: Pick<Excuse, 'allows'>): boolean {
+  return allows?.includes('lost-write') ?? true;
+}
+
+/** Whether the violation has the key, the invariant and the function that the excuse names. */
+export function isInScope(
   excuse: Excuse,
   violation: ViolationGroup,
-  { verdict, faults }: ExpectedViolationContext,
+  { verdict }: ExpectedViolationContext,
 ): boolean {
   const { key = violation.key, f, allows, invariant = violation.invariant } = excuse;
   if (key !== violation.key || invariant !== violation.invariant) return false;
-  if (!hasCause(excuse, violation, faults)) return false;
-  if (allows !== undefined) {
-    return allowsAnomalyKind(allows, violation) && (f === undefined || f === violation.f);
-  }
-  if (violation.kind === 'value-never-written') return false;
-  if (f === undefined) return true;
+  if (f === undefined || allows !== undefined) return f === undefined || f === violation.f;
   // Without kinds, `f` names the first violation of a key, and the entry covers the whole key.
   const failure = verdict?.failures.find((each) => each.key === violation.key);
   return failure ? failure.couldNotPlace.f === f : violation.key === null && violation.f === f;
 }
 
-interface ExcuseContext extends ExpectedViolationContext {
-  readonly expectations: KnownViolationsReport | null | undefined;
-  readonly weaknesses: readonly Weakness[];
+/** After a lost removal or acquisition, a store delivers the element or grants the lock again. */
+export function isRedelivery({ kind, f }: ViolationGroup): boolean {
+  return (kind === 'duplicate' || kind === 'two-holders') && (f === 'dequeue' || f === 'acquire');
 }
 
-function findExcuse(
+/** Beside `lost-write`, these kinds name the consequences of the loss. */
+const KINDS_OF_LOSS: ReadonlySet<AnomalyKind> = new Set([
+  'lost-write',
+  'lost-update',
+  'dirty-read',
+  'stale-or-lost',
+  'other',
+]);
+
+/** The rule by kind. It leaves a loss with `faults` or `needs` to the check of the weakened history. */
+export function coversByKind(
+  excuse: Excuse,
+  violation: ViolationGroup,
+  context: ExpectedViolationContext,
+): boolean {
+  const { allows, faults, needs } = excuse;
+  if (!mayCover(excuse, violation, context)) return false;
+  if (!allowsLoss(excuse) || (faults ?? needs) === undefined) return true;
+  if (allows === undefined) return (violation.suspectedKind ?? violation.kind) !== 'lost-write';
+  const others = allows.filter((kind) => !KINDS_OF_LOSS.has(kind));
+  return !isRedelivery(violation) && allowsAnomalyKind(others, violation);
+}
+
+/** Whether the excuse names the kind, and its events occurred at a time that can explain the violation. */
+export function mayCover(
+  excuse: Excuse,
+  violation: ViolationGroup,
+  context: ExpectedViolationContext,
+): boolean {
+  const { allows, faults, needs, needsOldLeader = false } = excuse;
+  const { kind, precedingFaults, unmetConditions = [], followsLeaderKill = false } = violation;
+  return (
+    isInScope(excuse, violation, context) &&
+    (allows ? allowsAnomalyKind(allows, violation) : kind !== 'value-never-written') &&
+    wasFaultInjected(faults, context.faults.slice(0, precedingFaults)) &&
+    (needs === undefined || !unmetConditions.includes(needs)) &&
+    !(needsOldLeader && followsLeaderKill)
+  );
+}
+
+/** A violation counts as expected only if it needs no weakness. */
+export function findExcuse(
   violation: ViolationGroup,
   context: ExcuseContext,
 ): Pick<AnomalyKindTally, 'excusedBy' | 'excuse'> {
-  const entry = context.expectations?.entries.find(
-    ({ isExpired, expectation }) =>
-      !isExpired && matchesKnownViolation(expectation, violation, context),
-  );
-  if (entry !== undefined) return { excusedBy: 'expectation', excuse: entry.expectation.reason };
-  const weakness = context.weaknesses.find((one) => coversViolation(one, violation, context));
-  return weakness === undefined
-    ? { excusedBy: null }
-    : { excusedBy: 'promise', excuse: weakness.note };
+  const needed = violation.explainedBy?.map(toExcuse) ?? [];
+  const excuse =
+    needed.find(({ source }) => source === 'promise') ??
+    needed[0] ??
+    listExcuses(context).find((one) => coversByKind(one, violation, context));
+  return excuse ? { excusedBy: excuse.source, excuse: excuse.note } : { excusedBy: null };
 }
 
 /** Sums the violations by kind and excuse, the most serious kind first. */

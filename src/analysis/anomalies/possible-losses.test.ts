@@ -4,7 +4,7 @@ import type { KnownViolationEntry } from '../../results/expectations.ts';
 import { ConditionTimeline } from './conditions.ts';
 import { FINAL_READ_ROUNDS_MIN } from './convergence.ts';
 import { ClusterTimeline } from './diagnosis/cluster-timeline.ts';
-import { matchesKnownViolation, summarizeViolations } from './excuses.ts';
+import { coversByKind, summarizeViolations, toExcuse } from './excuses.ts';
 import { classifyEvents } from './testing/simulated-run.ts';
 import { buildSequentialHistory, type Step } from './testing/steps.ts';
 
@@ -53,9 +53,9 @@ describe.each([
       ['lost-write', true],
       ['stale-read', false],
     ])('a known %s covers the missing write: %s', async (kind, expected) => {
-      const entry = { kinds: [kind] } as unknown as KnownViolationEntry;
+      const entry = { kinds: [kind], reason: '' } as unknown as KnownViolationEntry;
       const violations = await classify(acknowledged);
-      expect(violations.every((one) => matchesKnownViolation(entry, one, CONTEXT))).toBe(expected);
+      expect(violations.every((one) => coversByKind(toExcuse(entry), one, CONTEXT))).toBe(expected);
     });
   });
 });

@@ -1,8 +1,6 @@
 import type { Operation } from '../../../checker/index.ts';
 import { canonicalJson } from '../../../checker/internal.ts';
-import type { ViolationTiming } from './conditions.ts';
 import { PrefixMaximumIndex } from './running-maximum.ts';
-import type { KeyViolationCollector, ViolationDetails } from './violation.ts';
 
 export function getQueueElementJson({ f, input, output }: Operation): string {
   return canonicalJson(f === 'enqueue' ? input : output);
@@ -42,36 +40,5 @@ export class QueueLosses {
     for (const deadline of deadlines)
       if ((this.#unanswered[taken]?.invoke ?? Infinity) < deadline) taken++;
     return missing.length - taken;
-  }
-
-  /**
-   * Divides the losses by the events that can explain them. A group counts only the losses that
-   * remain if it gets every dequeue without a response. The other losses may be of any element.
-   */
-  groupByTiming(
-    missing: readonly Operation[],
-    findTiming: (loss: ViolationDetails) => ViolationTiming | undefined,
-  ): readonly ViolationDetails[] {
-    const describe = (lost: readonly Operation[]) => ({
-      lost,
-      count: this.count(lost),
-      firstMiss: lost[0] && this.findFirstMiss(lost[0]),
-    });
-    const byTiming = Map.groupBy(missing, (enqueue) =>
-      JSON.stringify(findTiming(describe([enqueue]))),
-    );
-    const groups = Array.from(byTiming.values(), describe);
-    const others = groups.reduce((left, { count }) => left - count, this.count(missing));
-    return [...groups, { lost: missing, count: others }].filter(({ count }) => count > 0);
-  }
-
-  /** Records the dequeues that missed a lost element before the event that may excuse the loss. */
-  reportFirstMisses(missing: readonly Operation[], evidence: KeyViolationCollector): void {
-    const groups = this.groupByTiming(
-      missing,
-      (loss) => loss.firstMiss && evidence.findTiming(loss.firstMiss, loss),
-    );
-    for (const { firstMiss, lost: [enqueue] = [] } of groups)
-      if (firstMiss && enqueue) evidence.addMissOfLostWrite(firstMiss, enqueue);
   }
 }

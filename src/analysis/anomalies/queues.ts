@@ -37,9 +37,12 @@ export function findQueueViolations(
   const lost = losses.count(missing);
   if (drained !== undefined && lost > 0) {
     const predicate = `found the queue empty at the end, but ${lost} of its elements were never delivered`;
-    for (const details of losses.groupByTiming(missing, (one) => evidence.findTiming(drained, one)))
-      evidence.addViolation('lost-write', drained, () => predicate, details);
-    losses.reportFirstMisses(missing, evidence);
+    const firstMiss = missing[0] && losses.findFirstMiss(missing[0]);
+    evidence.addViolation('lost-write', drained, () => predicate, {
+      lost: missing,
+      count: lost,
+      firstMiss,
+    });
     for (const enqueue of missing) explained.add(getQueueElementJson(enqueue));
   }
   const rest = operations.filter((each) => !explained.has(getQueueElementJson(each)));
@@ -76,15 +79,7 @@ export async function reportPossiblyLostElements(
   const rest = operations.filter((each) => !isMissing(each));
   if ((await isLinearizable(rest, evidence.model, limits)) !== true) return false;
   const predicate = 'skips elements that were never delivered, and may be lost';
-  const proven = evidence.emptyCopyWithStrongReads();
-  const losses = new QueueLosses(operations);
-  const skipped = lost.filter((each) => losses.findFirstMiss(each) !== undefined);
-  const groups = losses.groupByTiming(skipped, (one) => evidence.findTiming(last, one));
-  for (const details of groups.length > 0 ? groups : [{ count: 1, lost }])
-    proven.addViolation('lost-write', last, () => predicate, details);
-  for (const suspected of proven.violations)
-    evidence.addUnattributedViolation('other', last.f, predicate, suspected);
-  losses.reportFirstMisses(skipped, evidence);
+  evidence.addUnattributedViolation('other', last.f, predicate, 'lost-write');
   return true;
 }
 

@@ -74,12 +74,7 @@ export function findRegisterViolations(
         .map((candidates) => candidates.highestBefore(operation.invoke))
         .find((write) => write !== undefined && write.operation.invoke > appliedBy) ??
       swaps?.find((swap) => swap.appliedBy < operation.invoke);
-    if (missed === undefined) continue;
-    if (lost.has(missed)) {
-      const kind = isRead(operation) ? 'stale-or-lost' : 'lost-update';
-      evidence.addMissOfLostWrite(operation, missed.operation, kind);
-      continue;
-    }
+    if (missed === undefined || lost.has(missed)) continue;
     const predicate = (): string => `missed ${evidence.describeOperation(missed.operation)}`;
     if (isWriteRolledBack(missed, operation, gone, evidence)) {
       for (const read of missed.observers.filter((each) => !dirtyReads.has(each))) {

@@ -48,16 +48,27 @@ export async function isLinearizable(
   model: Model,
   limits: SearchLimits,
 ): Promise<boolean | undefined> {
-  if (operations.length === 0) return true;
+  const searchNs = SEARCH_TIMEOUT_NS_MIN + TIMEOUT_NS_PER_OPERATION * operations.length;
+  const witness = await findWitness(renumberEventPositions(operations), model, limits, searchNs);
+  return witness && true;
+}
+
+/** Returns the ids of a legal order, false if there is none, or undefined if the search reached a limit. */
+export async function findWitness(
+  operations: readonly Operation[],
+  model: Model,
+  limits: SearchLimits,
+  searchNs: number,
+): Promise<ArrayLike<number> | false | undefined> {
+  if (operations.length === 0) return [];
   const { now, leftNs, memoryBytesMax, signal } = limits;
   if (leftNs <= 0) return undefined;
-  const searchNs = SEARCH_TIMEOUT_NS_MIN + TIMEOUT_NS_PER_OPERATION * operations.length;
   const budget = { now, memoryBytesMax, deadlineNs: now() + Math.min(leftNs, searchNs) };
-  const search = decideKey(renumberEventPositions(operations), model, budget);
+  const search = decideKey(operations, model, budget);
   let yieldAtNs = now() + YIELD_INTERVAL_NS;
   for (;;) {
     const step = search.next();
-    if (step.done === true) return step.value.valid === 'unknown' ? undefined : step.value.valid;
+    if (step.done === true) return step.value.valid === true ? step.value.witness : undefined;
     // The rest of the search would only explain the violation.
     if (step.value === 'refuted') return false;
     if (now() < yieldAtNs) continue;
@@ -67,8 +78,12 @@ export async function isLinearizable(
   }
 }
 
-function renumberEventPositions(operations: readonly Operation[]): readonly Operation[] {
-  const sorted = operations.toSorted((a, b) => a.invoke - b.invoke).map((each) => ({ ...each }));
+/** Returns copies with distinct positions and ids, in invocation order. */
+export function renumberEventPositions<T extends Operation>(
+  operations: readonly T[],
+): readonly T[] {
+  const copies = operations.toSorted((a, b) => a.invoke - b.invoke).map((each) => ({ ...each }));
+  const sorted: readonly { -readonly [Name in keyof Operation]: Operation[Name] }[] = copies;
   const completed = sorted
     .filter(({ outcome }) => outcome === 'ok')
     .toSorted((a, b) => a.return - b.return);
@@ -84,5 +99,5 @@ function renumberEventPositions(operations: readonly Operation[]): readonly Oper
     each.id = each.invoke = position++;
   }
   completeBefore(Infinity);
-  return sorted;
+  return copies;
 }

@@ -24,10 +24,9 @@ export function toCanonicalValues(value: Json | undefined = null): readonly stri
   return Array.isArray(value) ? asArrayOrEmpty(value).map(canonicalJson) : [canonicalJson(value)];
 }
 
-/** The oldest and the newest of the acknowledged writes that a read missed. */
-type MissedWrites = Readonly<Record<'oldest' | 'newest', TransactionWrite>>;
-
-export interface TransactionMiss extends MissedWrites {
+export interface TransactionMiss {
+  /** The newest of the acknowledged writes that the read missed. */
+  readonly write: TransactionWrite;
   /** The id of the reading transaction. */
   readonly reader: number;
 }
@@ -58,7 +57,7 @@ export function* findMissedWrites(
     for (const [stepType, name = null, value = null] of transactionStepsOf(cursor)) {
       if (stepType !== 'r' || outcome !== 'ok') continue;
       const missed = finders.get(scopeOf(canonicalJson(name)))?.(value, invoke);
-      if (missed !== undefined) yield { reader: id, ...missed };
+      if (missed !== undefined) yield { reader: id, write: missed };
     }
   }
 }
@@ -66,27 +65,32 @@ export function* findMissedWrites(
 /** @param writes - the writes of one key, in the order of their invocations */
 function makeMissFinder(
   writes: readonly TransactionWrite[],
-): (value: Json, readAt: number) => MissedWrites | undefined {
+): (value: Json, readAt: number) => TransactionWrite | undefined {
   const completions = new Map(writes.map((write) => [write.value, write.return]));
   const acknowledged = new PrefixMaximumIndex(
     writes,
     (write) => write.return,
     (write) => write.invoke,
   );
-  const firstOverwrite = new PrefixMaximumIndex(
-    writes,
-    (write) => -write.invoke,
-    (write) => -write.return,
-  );
   return (value, readAt) => {
     if (Array.isArray(value)) {
       const elements = new Set(toCanonicalValues(value));
-      const missed = writes.filter((write) => write.return < readAt && !elements.has(write.value));
-      return missed[0] && { oldest: missed[0], newest: missed.at(-1) ?? missed[0] };
+      return writes.findLast((write) => write.return < readAt && !elements.has(write.value));
     }
     const appliedBy = completions.get(canonicalJson(value)) ?? (value === null ? -1 : Infinity);
     const newest = acknowledged.highestBefore(readAt);
-    if (newest === undefined || newest.invoke <= appliedBy) return undefined;
-    return { oldest: firstOverwrite.highestBefore(-appliedBy) ?? newest, newest };
+    return newest !== undefined && newest.invoke > appliedBy ? newest : undefined;
   };
+}
+
+/** Returns `KEY VALUE` for each value that the transaction has read, or written. */
+export function listVersions(
+  transaction: Operation,
+  access: 'read' | 'written',
+): readonly string[] {
+  return transactionStepsOf(transaction).flatMap(([stepType, name = null, value]) => {
+    if ((stepType === 'r') !== (access === 'read')) return [];
+    const key = canonicalJson(name);
+    return toCanonicalValues(value).map((each) => `${key} ${each}`);
+  });
 }

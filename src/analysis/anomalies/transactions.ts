@@ -9,7 +9,6 @@ import {
   transactionsOf,
 } from '../../../checker/index.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
-import { defined } from '../../lib/assert.ts';
 import { formatAnomaly, forbiddenAnomalies } from '../../results/run-isolation.ts';
 import type { ConditionTimeline, ViolationTiming } from './conditions.ts';
 import { tallyIsolationAnomaly } from './diagnosis/from-verdict.ts';
@@ -26,17 +25,8 @@ import {
   findLostWritesInAnyRound,
   type LostWrite,
 } from './transaction-losses.ts';
-import {
-  findMissedWrites,
-  type TransactionMiss,
-  type TransactionWrite,
-} from './transaction-misses.ts';
-import {
-  findMissOfSurvivor,
-  findPossibleRollbacks,
-  listVersions,
-} from './transaction-rollbacks.ts';
-import { isCoveredByExcuseOfAny, type ViolationGroup } from './violation.ts';
+import { findMissedWrites, listVersions, type TransactionWrite } from './transaction-misses.ts';
+import type { ViolationGroup } from './violation.ts';
 
 /** Maps the anomaly names of Adya and Elle to Gong's anomaly kinds. */
 const KIND_BY_ANOMALY_NAME: ReadonlyMap<string, AnomalyKind> = new Map([
@@ -69,6 +59,9 @@ const KINDS_UNRELATED_TO_LOST_WRITES: ReadonlySet<AnomalyKind> = new Set([
   'failed-write-visible',
 ]);
 
+/** The anomalies that one transaction shows, whichever other transactions are lost. */
+const LOCAL_ANOMALY_NAMES: ReadonlySet<string> = new Set(['internal', 'G1b', 'wrong-total']);
+
 export function kindOfIsolationAnomaly({ name }: Pick<ReportedAnomaly, 'name'>): AnomalyKind {
   return KIND_BY_ANOMALY_NAME.get(name) ?? 'other';
 }
@@ -92,6 +85,7 @@ export function listIsolationViolations(
     count: anomaly.count ?? 1,
     explanation: formatAnomaly(anomaly),
     ...findTiming(anomaly),
+    ...(LOCAL_ANOMALY_NAMES.has(anomaly.name) && { isUnrelatedToLoss: true }),
     tallies: matcher === undefined ? [] : [tallyIsolationAnomaly(anomaly, matcher)],
   }));
 }
@@ -125,123 +119,63 @@ function separateLostWrites(
   const { matcher, conditions } = options;
   const reported = listIsolationViolations(result, matcher, conditions);
   const { lost, rolledBack, gone } = findLostWritesInAnyRound(columns, options);
+  const [first] = lost;
+  if (first === undefined) return [...listRollbacks(rolledBack, reported), ...reported];
+  const explanation =
+    `the final reads of ${first.key} miss ${first.value}, ` +
+    `which a committed transaction wrote (line ${first.id + 1})`;
+  const tallies = matcher === undefined ? [] : tallyLostWrites(lost, explanation, matcher);
   const isAffected = (one: Operation): boolean =>
-    lost.length > 0 &&
     [...listVersions(one, 'read'), ...listVersions(one, 'written')].some((each) => gone.has(each));
-  const recheck: Recheck = (ids) => {
-    const rest = recheckWithout(
-      (one) => ids.has(one.id) || isAffected(one),
-      columns,
-      result,
-      limits,
-    );
-    return rest && listIsolationViolations(rest, matcher, conditions).filter(mayFollowFromLoss);
-  };
-  const rest = lost.length > 0 ? recheck(new Set()) : undefined;
-  const anomalies = rest
-    ? [...reported.filter((one) => !mayFollowFromLoss(one)), ...rest]
-    : reported;
+  const rest = recheckWithout(isAffected, columns, result, limits) ?? result;
   return [
-    ...(lost.length > 0 ? groupLostWrites(lost, options) : listRollbacks(rolledBack, reported)),
-    ...markEffectsOfRollbacks(anomalies, columns, options, recheck),
+    { kind: 'lost-write', key: null, f: 'txn', count: lost.length, explanation, tallies },
+    ...reported.filter((one) => !mayFollowFromLoss(one)),
+    ...listIsolationViolations(rest, matcher, conditions).filter(mayFollowFromLoss),
   ];
 }
 
-/** Returns the anomalies that remain without the lost transactions and those in `ids`. */
-type Recheck = (ids: ReadonlySet<number>) => readonly ViolationGroup[] | undefined;
-
-function mayFollowFromLoss({ kind }: ViolationGroup): boolean {
-  return !KINDS_UNRELATED_TO_LOST_WRITES.has(kind);
-}
-
-/** Extends the excuse for lost writes to the anomalies that an unproven loss explains. */
-function markEffectsOfRollbacks(
-  anomalies: readonly ViolationGroup[],
-  columns: Columns,
-  { matcher, conditions, finalReadsNs }: FinalReadOptions,
-  recheck: Recheck,
-): readonly ViolationGroup[] {
-  if (!matcher || !conditions || !anomalies.some(mayFollowFromLoss)) return anomalies;
-  const { ids, timing } = findPossibleRollbacks(columns, { matcher, conditions, finalReadsNs });
-  const rest = ids.size > 0 ? recheck(ids) : undefined;
-  if (rest === undefined) return anomalies;
-  const mark = (one: ViolationGroup): ViolationGroup =>
-    mayFollowFromLoss(one) ? { ...one, ...timing, suspectedKind: 'lost-write' } : one;
-  const others = anomalies.filter(({ kind }) => rest.every((one) => one.kind !== kind));
-  return [...others.map(mark), ...rest];
-}
-
-/** Divides the lost writes by the events that can explain them. */
-function groupLostWrites(
-  lost: readonly LostWrite[],
-  { matcher, conditions }: FinalReadOptions,
-): readonly ViolationGroup[] {
-  const findTiming = ({ id, finalRead }: LostWrite): ViolationTiming | undefined => {
-    const span = [id, finalRead].map((one) => matcher?.findOperation(one));
-    return span.every((one) => one !== undefined) ? conditions?.findTiming(span) : undefined;
-  };
-  const groups = Map.groupBy(lost, (write) => JSON.stringify(findTiming(write)));
-  return Array.from(groups.values(), (writes) => {
-    const first = defined(writes[0], 'a group is empty');
-    const explanation =
-      `the final reads of ${first.key} miss ${first.value}, ` +
-      `which a committed transaction wrote (line ${first.id + 1})`;
-    return {
-      kind: 'lost-write',
-      key: null,
-      f: 'txn',
-      count: writes.length,
-      explanation,
-      ...findTiming(first),
-      tallies: matcher === undefined ? [] : tallyLostWrites(writes, explanation, matcher),
-    };
-  });
+function mayFollowFromLoss({ kind, isUnrelatedToLoss = false }: ViolationGroup): boolean {
+  return !KINDS_UNRELATED_TO_LOST_WRITES.has(kind) && !isUnrelatedToLoss;
 }
 
 /**
- * The violations describe one example each. This function adds the missed writes to which an excuse
- * for those examples may not apply: those of another time, and one that evidently was not lost.
+ * The violations describe one example each. This function adds the missed writes of other times, to
+ * which an excuse for stale reads may not apply.
  */
 function addUncoveredMisses(
   found: readonly ViolationGroup[],
   { isolation }: IsolationResult,
   columns: Columns,
-  { matcher, conditions, finalReadsNs, hasWeakReads }: FinalReadOptions,
+  { matcher, conditions }: FinalReadOptions,
 ): readonly ViolationGroup[] {
   const kind = 'stale-or-lost';
-  const hasMisses = found.some(
-    (one) => one.kind === kind || (one.suspectedKind ?? one.kind) === 'lost-write',
-  );
-  if (!hasMisses || matcher === undefined || conditions === undefined) return found;
+  if (found.every((one) => one.kind !== kind) || !matcher || !conditions) return found;
   const violations = [...found];
-  const add = ({ reader, newest: write }: TransactionMiss, isLossRefuted: boolean): void => {
+  for (const { reader, write } of findMissedWrites(columns, isolation)) {
     const [missed, observer] = [write.id, reader].map((id) => matcher.findOperation(id));
-    if (missed === undefined || observer === undefined) return;
+    if (missed === undefined || observer === undefined) continue;
     const timing = conditions.findTiming([missed, observer]);
-    if (!isLossRefuted && isCoveredByExcuseOfAny(violations, kind, timing)) return;
+    if (violations.some((one) => one.kind === kind && hasNoOtherCauses(one, timing))) continue;
     const explanation =
       `a read of ${write.key} (line ${reader + 1}) misses ${write.value}, ` +
       `which a committed transaction wrote (line ${write.id + 1})`;
     const context = makeTallyContext(write, explanation, matcher);
     const tallies = tallyViolations({ kind, observer, missed }, 1, context);
-    violations.push({
-      kind,
-      key: null,
-      f: 'txn',
-      count: 1,
-      explanation,
-      ...timing,
-      isLossRefuted,
-      tallies,
-    });
-  };
-  const misses = [...findMissedWrites(columns, isolation)];
-  // A lagging replica may still return a write that is lost.
-  const stale =
-    !hasWeakReads && findMissOfSurvivor(columns, misses, { matcher, conditions, finalReadsNs });
-  if (stale) add(stale, true);
-  for (const miss of misses) add(miss, false);
+    violations.push({ kind, key: null, f: 'txn', count: 1, explanation, ...timing, tallies });
+  }
   return violations;
+}
+
+/** Whether every event that can explain `known` can also explain a violation with this timing. */
+function hasNoOtherCauses(
+  known: ViolationTiming,
+  { unmetConditions = [], precedingFaults = Infinity }: ViolationTiming,
+): boolean {
+  return (
+    (known.precedingFaults ?? Infinity) <= precedingFaults &&
+    unmetConditions.every((condition) => known.unmetConditions?.includes(condition))
+  );
 }
 
 function makeTallyContext(
@@ -296,7 +230,7 @@ function tallyLostWrites(
 function recheckWithout(
   isAffected: (transaction: Operation) => boolean,
   columns: Columns,
-  { isolation }: IsolationResult,
+  { isolation, allow }: IsolationResult,
   { now, leftNs, memoryBytesMax }: SearchLimits,
 ): IsolationResult | undefined {
   const deadlineNs = now() + leftNs;
@@ -306,6 +240,6 @@ function recheckWithout(
   const read = transactionsOf({ columns: weakened, lines: undefined });
   if ('message' in read) return undefined;
   const isOver = (): boolean => now() > deadlineNs;
-  const rest = judgeIsolation(read, isolation, { isOver, memoryBytesMax });
+  const rest = judgeIsolation(read, isolation, { allow, isOver, memoryBytesMax });
   return 'message' in rest || rest.valid === 'unknown' ? undefined : rest;
 }

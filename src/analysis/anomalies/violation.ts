@@ -4,14 +4,21 @@ import type { ConditionTimeline, ViolationTiming } from './conditions.ts';
 import type { ObservedViolation, PatternMatcher } from './diagnosis/patterns.ts';
 import { addTallies, type DiagnosisTally, tallyViolations } from './diagnosis/tally.ts';
 import type { AfterLeaderKillPredicate } from './leader-kills.ts';
+import type { Declaration } from './excuses.ts';
 
 /** The violations of one kind that one operation type (`f`) observed on one key. */
 export interface ViolationGroup extends ViolationTiming {
   readonly kind: AnomalyKind;
   /** The unproven kind that would explain the violations. Its excuse also covers these violations. */
   readonly suspectedKind?: AnomalyKind | undefined;
-  /** True if a later read observed the missed transaction, so that no excuse for lost writes applies. */
-  readonly isLossRefuted?: boolean;
+  /** True if no loss of whole operations can cause the violations, whatever their kind. */
+  readonly isUnrelatedToLoss?: boolean;
+  /** A time before which the missing data was not yet lost, if the check has found one. */
+  readonly lostAfterNs?: number | undefined;
+  /** True if the budget ended before the rules of the model could name the kind. */
+  readonly isUnclassified?: boolean;
+  /** The declarations under which the weakened history has passed. */
+  readonly explainedBy?: readonly Declaration[];
   /** Null if the violation concerns no single key or the key is unknown. */
   readonly key: string | null;
   /** The function of the operations that observed the violation; null if it is unknown. */
@@ -25,21 +32,6 @@ export interface ViolationGroup extends ViolationTiming {
   readonly followsLeaderKill?: true;
   /** The same violations by diagnosis. */
   readonly tallies: readonly DiagnosisTally[];
-}
-
-/** Whether every weakness that excuses one of the violations also excuses a missed write of this kind and timing. */
-export function isCoveredByExcuseOfAny(
-  violations: readonly ViolationGroup[],
-  kind: 'stale-or-lost' | 'lost-update',
-  { unmetConditions = [], precedingFaults = Infinity, recoveredFaults = [] }: ViolationTiming,
-): boolean {
-  return violations.some(
-    (one) =>
-      [kind, 'lost-write'].includes((one.kind === 'other' && one.suspectedKind) || one.kind) &&
-      (one.precedingFaults ?? Infinity) <= precedingFaults &&
-      recoveredFaults.every((fault) => one.recoveredFaults?.includes(fault)) &&
-      unmetConditions.every((condition) => one.unmetConditions?.includes(condition)),
-  );
 }
 
 /** The operations that a rule found to be involved in a violation, besides its observer. */
@@ -138,8 +130,7 @@ export class KeyViolationCollector {
             describe,
             explain,
           });
-    const { unmetConditions, precedingFaults, recoveredFaults } =
-      suspected ?? this.findTiming(observer, details);
+    const { unmetConditions, precedingFaults } = suspected ?? this.#findTiming(observer, details);
     this.#countViolation(
       kind,
       observer.f,
@@ -149,22 +140,10 @@ export class KeyViolationCollector {
         followsLeaderKill,
         unmetConditions,
         precedingFaults,
-        recoveredFaults,
         suspectedKind: suspected?.kind,
       },
       tallies,
     );
-  }
-
-  /** Records that an operation missed a lost write, unless each excuse for the loss applies at that time. */
-  addMissOfLostWrite(
-    observer: Operation,
-    missed: Operation,
-    kind: 'stale-or-lost' | 'lost-update' = 'stale-or-lost',
-  ): void {
-    const timing = this.findTiming(observer, { missed });
-    if (isCoveredByExcuseOfAny(this.violations, kind, timing)) return;
-    this.addViolation(kind, observer, () => `missed ${this.describeOperation(missed)}`, { missed });
   }
 
   /** Counts one violation that the search proved without naming an operation. */
@@ -172,37 +151,26 @@ export class KeyViolationCollector {
     kind: AnomalyKind,
     f: string | null,
     predicate: string,
-    suspected?: ViolationGroup,
+    suspectedKind?: AnomalyKind,
   ): void {
     const subject = this.key === null ? 'the history' : `the history of ${this.key}`;
     this.#countViolation(kind, f, () => `${subject} ${predicate}`, 1, {
-      unmetConditions:
-        suspected?.unmetConditions ??
-        this.#options.conditions?.listUnmet(this.#options.operations ?? []),
-      precedingFaults: suspected?.precedingFaults,
-      recoveredFaults: suspected?.recoveredFaults,
-      followsLeaderKill: suspected?.followsLeaderKill,
-      suspectedKind: suspected?.kind,
+      unmetConditions: this.#options.conditions?.listUnmet(this.#options.operations ?? []),
+      suspectedKind,
     });
   }
 
   /** Of several missed writes the newest decides, because no earlier event explains it. */
-  findTiming(
+  #findTiming(
     observer: Operation,
-    { missed, newestMissed = missed, lost = [], count, others = [], firstMiss }: ViolationDetails,
+    { missed, newestMissed = missed, others = [] }: ViolationDetails,
   ): ViolationTiming {
     const { conditions } = this.#options;
     if (conditions === undefined) return {};
-    if (newestMissed !== undefined) return conditions.findTiming([newestMissed, observer]);
-    const byInvocation = lost.toSorted((a, b) => a.invoke - b.invoke);
-    // With a count, it is unknown which of the writes are lost.
-    const write = byInvocation.at(count === undefined ? -1 : 0);
-    const involved = write === undefined ? others.filter((one) => one !== undefined) : [write];
-    // Only a lagging replica may miss a write before the event that loses the write.
-    const end = this.hasWeakReads ? observer : (firstMiss ?? observer);
-    if (involved.length > 0) return conditions.findTiming([...involved, end]);
+    const involved = newestMissed ? [newestMissed] : others.filter((one) => one !== undefined);
+    if (involved.length > 0) return conditions.findTiming([...involved, observer]);
     const first = this.#options.operations?.slice(0, 1) ?? [];
-    return { unmetConditions: conditions.listUnmet([...first, end]) };
+    return { unmetConditions: conditions.listUnmet([...first, observer]) };
   }
 
   #countViolation(
@@ -214,14 +182,13 @@ export class KeyViolationCollector {
       followsLeaderKill = false,
       unmetConditions,
       precedingFaults,
-      recoveredFaults = [],
       suspectedKind,
     }: Pick<ViolationGroup, keyof ViolationTiming | 'suspectedKind'> & {
       readonly followsLeaderKill?: boolean | undefined;
     },
     tallies: readonly DiagnosisTally[] = [],
   ): void {
-    const id = `${kind} ${suspectedKind} ${f} ${followsLeaderKill} ${unmetConditions?.join()} ${precedingFaults} ${recoveredFaults.length}`;
+    const id = `${kind} ${suspectedKind} ${f} ${followsLeaderKill} ${unmetConditions?.join()} ${precedingFaults}`;
     const known = this.#violations.get(id) ?? {
       kind,
       key: this.key,
@@ -232,7 +199,6 @@ export class KeyViolationCollector {
       ...(followsLeaderKill && { followsLeaderKill }),
       ...(unmetConditions && { unmetConditions }),
       ...(precedingFaults !== undefined && { precedingFaults }),
-      ...(recoveredFaults.length > 0 && { recoveredFaults }),
       ...(suspectedKind && { suspectedKind }),
     };
     this.#violations.set(id, {

@@ -4,15 +4,14 @@ import type { KnownViolationsReport } from '../../results/expectations.ts';
 import type { DocumentedAnomalies } from '../../results/manifest.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import {
-  type ClassifyOptions,
-  readRunEvidence,
-  type RunViolationsAndFaults,
-} from '../anomalies/classify.ts';
+import { readRunEvidence, type RunViolationsAndFaults } from '../anomalies/classify.ts';
 import { withoutRaft } from '../anomalies/diagnosis/catalog.ts';
-import { summarizeByKindAndDiagnosis } from '../anomalies/excuses.ts';
+import { listExcuses, summarizeByKindAndDiagnosis } from '../anomalies/excuses.ts';
 import type { AnalysisLimits } from '../judge/analysis-budget.ts';
-import { analyzeVerdict } from './index.ts';
+import { classifyVerdict } from './index.ts';
+import type { LossCheck } from '../../results/excuses.ts';
+import { LossJudge } from '../losses/loss-judge.ts';
+import { isModulePath } from '../../lib/module-path.ts';
 
 type RunFiles = Pick<RunPaths, 'history' | 'cluster'>;
 
@@ -21,38 +20,58 @@ export interface ViolationAssessment {
   readonly diagnoses: readonly Diagnosis[];
   /** Absent without `--expect`. */
   readonly expectations?: KnownViolationsReport;
+  readonly losses?: LossCheck;
+}
+
+export interface AssessedVerdict<Verdict> {
+  /** The verdict, whose first counterexamples are those that no documented loss explains. */
+  readonly verdict: Verdict | JudgeVerdict;
+  readonly assessment: ViolationAssessment;
 }
 
 /**
- * Classifies every violation of a run. A valid verdict costs nothing. Violations that cannot be
- * classified, because the history is missing or the budget has ended, are of the kind `other`.
+ * Diagnoses a run's violations, and applies `--expect` and the documented weaknesses. A valid verdict
+ * costs nothing.
+ *
+ * @param options.model - the model or the workload file that the user has named
  */
-export async function classifyRunViolations(
+export async function assessViolations<Verdict extends JudgeVerdict | undefined>(
   paths: RunFiles,
-  verdict: JudgeVerdict | undefined,
-  options: ClassifyOptions,
-): Promise<RunViolationsAndFaults> {
-  if (verdict?.valid !== false) return { violations: [], faults: [] };
-  const run = await readRunEvidence(paths, options);
-  const violations = (await analyzeVerdict(verdict).classify(run)).map((one) => ({
-    ...one,
-    unmetConditions: one.unmetConditions ?? run.conditions.listUnmet([]),
-  }));
-  return { violations, faults: run.faults };
-}
-
-/** Diagnoses a run's violations, and applies `--expect` and the documented weaknesses. */
-export async function assessViolations(
-  paths: RunFiles,
-  verdict: JudgeVerdict | undefined,
+  verdict: Verdict,
   { weaknesses, isRaft = true, ...reads }: DocumentedAnomalies,
   applyExpectations: (found: RunViolationsAndFaults) => KnownViolationsReport | null | undefined,
-  limits: AnalysisLimits = {},
-): Promise<ViolationAssessment> {
-  const found = await classifyRunViolations(paths, verdict, { ...limits, ...reads });
-  const expectations = applyExpectations(found);
-  const context = { verdict, faults: found.faults, weaknesses, expectations };
-  const summaries = summarizeByKindAndDiagnosis(found.violations, context);
+  { model = '', ...limits }: AnalysisLimits & { readonly model?: string | undefined } = {},
+): Promise<AssessedVerdict<Verdict>> {
+  const unused = applyExpectations({ violations: [], faults: [] });
+  if (verdict?.valid !== false)
+    return {
+      verdict,
+      assessment: { anomalies: [], diagnoses: [], ...(unused && { expectations: unused }) },
+    };
+  const checkFile = isModulePath(model) ? model : undefined;
+  const run = await readRunEvidence(paths, { ...limits, ...reads, checkFile });
+  const { faults } = run;
+  const excuses = listExcuses({ expectations: unused, weaknesses });
+  const recorded = { verdict, violations: await classifyVerdict(verdict, run) };
+  // A violation is known only if the entries explain it without the promise.
+  const entries = excuses.filter(({ source }) => source === 'expectation');
+  let judged = await new LossJudge(recorded, entries, run).judge();
+  if (weaknesses.length > 0 && applyExpectations({ ...judged, faults })?.excuses !== true)
+    judged = await new LossJudge(recorded, excuses, run).judge();
+  const { violations, losses } = judged;
+  const expectations = applyExpectations({ violations, faults });
+  const summaries = summarizeByKindAndDiagnosis(violations, {
+    verdict,
+    faults,
+    weaknesses,
+    expectations,
+  });
   const diagnoses = isRaft ? summaries.diagnoses : summaries.diagnoses.map(withoutRaft);
-  return { ...summaries, diagnoses, ...(expectations && { expectations }) };
+  const assessment = {
+    ...summaries,
+    diagnoses,
+    ...(expectations && { expectations }),
+    ...(losses && { losses }),
+  };
+  return { verdict: judged.verdict, assessment };
 }

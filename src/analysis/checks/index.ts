@@ -86,3 +86,14 @@ export function analyzeVerdict(verdict: JudgeVerdict): VerdictAnalysis {
     labelVersions: (versions) => labelKeyVersions(verdict, versions),
   };
 }
+
+/** Violations that cannot be classified, because the history is missing or the budget has ended, are of the kind `other`. */
+export async function classifyVerdict(
+  verdict: JudgeVerdict,
+  run: RunEvidence,
+): Promise<readonly ViolationGroup[]> {
+  return (await analyzeVerdict(verdict).classify(run)).map((one) => ({
+    ...one,
+    unmetConditions: one.unmetConditions ?? run.conditions.listUnmet([]),
+  }));
+}

@@ -68,7 +68,7 @@ function checkCounter(object: ObjectHistory, context: CheckContext): ObjectOutco
         `to ${sum}${describeChoice()}${isOfFailed ? '; failed updates would explain the difference' : ''}`,
       operations: [finalReads.find(({ output }) => output !== read.output), read],
     });
-    anomalies.add(name, describe, name === 'missing-sum' ? findLossStart?.(read) : undefined);
+    anomalies.add(name, describe, name === 'missing-sum' ? findLossStart?.(read) : undefined, key);
   }
   const isIdle = acknowledged.every((update) => amountOf(update) === 0);
   const undecided = isIdle ? 'no acknowledged update changed the counter' : undefined;

@@ -152,11 +152,16 @@ function traceElements(
         : refused !== undefined && refused.invoke < read.return
           ? (['failed-update', `, whose ${refused.f} had failed`] as const)
           : (['unsent-value', ', which no client had sent'] as const);
-      anomalies.add(name, () => ({
+      anomalies.add(
+        name,
+        () => ({
+          key,
+          sentence: `a read on ${readerOf(read)} returned ${formatValue(value)}${ending}`,
+          operations: [refused ?? element?.adds[0], read],
+        }),
+        undefined,
         key,
-        sentence: `a read on ${readerOf(read)} returned ${formatValue(value)}${ending}`,
-        operations: [refused ?? element?.adds[0], read],
-      }));
+      );
     }
   }
   for (const element of elements.values()) element.lastRead = undefined;
@@ -185,5 +190,5 @@ function reportMissingElement(
       operations: [adds[0], proof, finalReads.find((read) => !missing.has(read)), first],
     };
   };
-  anomalies.add(isLost ? 'lost-element' : 'missing-element', describe, element.adds[0]);
+  anomalies.add(isLost ? 'lost-element' : 'missing-element', describe, element.adds[0], key);
 }

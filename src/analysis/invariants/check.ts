@@ -7,7 +7,7 @@ import { STDIN_PATH } from '../histories/source.ts';
 import { AnalysisBudget, ReadAbortedError } from '../judge/analysis-budget.ts';
 import type { AnalysisRequest } from '../judge/analysis.ts';
 import { makeSingleKeyVerdict } from '../judge/single-key.ts';
-import { type InvariantRules, judgeInvariants } from './judge.ts';
+import { type InvariantHooks, type InvariantRules, judgeInvariants } from './judge.ts';
 import { readKeyedHistory } from './read.ts';
 
 /** @throws UserError (`usage`, GONG-E392) unless the request names one file that needs no options */
@@ -32,21 +32,13 @@ export async function checkInvariants(
   hasViolation: boolean,
 ): Promise<JudgeVerdict> {
   const allowance = new AnalysisBudget(request);
-  const checkBudget = (): void => allowance.throwIfExhausted();
-  const guard = <T>(line: number, call: () => T): T => {
-    watch.enter(line - 1);
-    try {
-      return call();
-    } finally {
-      watch.leave();
-    }
-  };
+  const hooks = makeInvariantHooks(watch, allowance);
   const model = rules.file;
   try {
-    const history = await readKeyedHistory(request.paths[0] ?? '', checkBudget);
+    const history = await readKeyedHistory(request.paths[0] ?? '', hooks.checkBudget);
     allowance.recordReadTime();
     const beginNs = allowance.now();
-    const findings = judgeInvariants(rules, history, { guard, checkBudget }, hasViolation);
+    const findings = judgeInvariants(rules, history, hooks, hasViolation);
     const counts = { ok: 0, fail: 0, info: 0 };
     for (const { operation } of history.byKey.values().flatMap((all) => all))
       counts[operation.outcome]++;
@@ -74,4 +66,17 @@ export async function checkInvariants(
       error.reason,
     );
   }
+}
+
+export function makeInvariantHooks(watch: ModelWatch, allowance: AnalysisBudget): InvariantHooks {
+  const checkBudget = (): void => allowance.throwIfExhausted();
+  const guard = <T>(line: number, call: () => T): T => {
+    watch.enter(line - 1);
+    try {
+      return call();
+    } finally {
+      watch.leave();
+    }
+  };
+  return { guard, checkBudget };
 }

@@ -16,6 +16,8 @@ import {
   WATCHDOG_SLOT_INDEXES,
 } from './model-watchdog.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
+import type { RecheckRequest, RecheckResult } from '../losses/recheck.ts';
+import type { AnalysisBudget } from './analysis-budget.ts';
 
 /** The protocol of the thread that checks a history with a custom model. */
 export interface CustomModelThreadProtocol extends ThreadProtocol {
@@ -24,10 +26,12 @@ export interface CustomModelThreadProtocol extends ThreadProtocol {
     readonly model: string;
     readonly request: Omit<AnalysisRequest, 'signal' | 'now' | 'onRead' | 'onProgress'>;
     readonly checkedModel: Pick<JudgeVerdict, 'valid'> | undefined;
+    /** Replaces the check by that of a weakened history. */
+    readonly recheck: RecheckRequest | undefined;
     /** Shared counters that detect a hanging model; see `WATCHDOG_SLOT_INDEXES`. */
     readonly watch: Int32Array;
   };
-  readonly answer: ModelVerdictResult;
+  readonly answer: ModelVerdictResult | RecheckResult;
   /** Arguments for the callbacks in `AnalysisRequest`, a few times per second. */
   readonly progress:
     | {
@@ -56,6 +60,23 @@ export interface CustomModelOptions extends Omit<AnalysisRequest, 'now'> {
  */
 export async function judgeWithCustomModel(
   model: string,
+  options: CustomModelOptions,
+): Promise<ModelVerdictResult> {
+  return (await requestCheck(model, options)) as ModelVerdictResult;
+}
+
+/** Checks the weakened history of a run with the model and the invariants of a file. */
+export function recheckWithCustomModel(
+  model: string,
+  name: string,
+  recheck: RecheckRequest,
+  { leftNs: budgetNs, memoryBytesMax, signal }: AnalysisBudget,
+): Promise<RecheckResult> {
+  return requestCheck(model, { name, paths: [name], budgetNs, memoryBytesMax, signal }, recheck);
+}
+
+async function requestCheck(
+  model: string,
   {
     signal,
     answerLimitNs = MODEL_CALL_TIMEOUT_NS,
@@ -64,7 +85,8 @@ export async function judgeWithCustomModel(
     onProgress,
     ...request
   }: CustomModelOptions,
-): Promise<ModelVerdictResult> {
+  recheck?: RecheckRequest,
+): Promise<CustomModelThreadProtocol['answer']> {
   const { name } = request;
   const watch = createWatchCounters();
   await using thread = new WorkerThreadClient<CustomModelThreadProtocol>(MODEL_THREAD_URL, {
@@ -81,7 +103,7 @@ export async function judgeWithCustomModel(
   signal?.addEventListener('abort', interrupt);
   const guard = startWatchdog(watch, () => thread.setResponseTimeout(0), answerLimitNs);
   try {
-    return await thread.request({ model, request, checkedModel, watch });
+    return await thread.request({ model, request, checkedModel, recheck, watch });
   } catch (error) {
     if (!(error instanceof ThreadLostError)) throw error;
     const operation = Atomics.load(watch, WATCHDOG_SLOT_INDEXES.operation);

@@ -25,6 +25,7 @@ async function checkWithCustomModel({
   model,
   request: given,
   checkedModel,
+  recheck,
   watch: counters,
 }: CustomModelThreadProtocol['question']): Promise<CustomModelThreadProtocol['answer']> {
   const watch = reportModelCalls(counters);
@@ -36,6 +37,10 @@ async function checkWithCustomModel({
     onRead: (read) => reportProgress({ type: 'read', read }),
     onProgress: (progress) => reportProgress({ type: 'decided', progress }),
   };
+  if (recheck !== undefined) {
+    const { recheckWithFile } = await import('../losses/recheck-file.ts');
+    return recheckWithFile({ model: own, rules, watch }, request, recheck);
+  }
   if (rules !== undefined) requirePlainRequest(request, own !== undefined);
   const analysis =
     own === undefined || checkedModel !== undefined

@@ -9,7 +9,7 @@ import { CHECK_SCHEMA_VERSION, type CheckCommandJsonLine } from '../../results/c
 import type { Manifest } from '../../results/manifest.ts';
 import { isVacuouslyValid, markVacuousVerdictUnknown } from '../../results/nothing-proved.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import type { ViolationAssessment } from '../../analysis/checks/diagnose.ts';
+import type { AssessedVerdict, ViolationAssessment } from '../../analysis/checks/diagnose.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import type { KnownViolationsFile } from '../../experiments/run/expectations.ts';
@@ -37,7 +37,7 @@ interface CheckedFileContext {
   readonly manifest: Manifest | undefined;
   readonly expected: KnownViolationsFile | undefined;
   /** The limits for classifying violations (`--expect`), and the signal of an interruption. */
-  readonly limits: AnalysisLimits;
+  readonly limits: AnalysisLimits & { readonly model?: string | undefined };
   /** The file name prefix of the explanation. */
   readonly stem: string;
 }
@@ -61,14 +61,16 @@ export function printAnalysis(
 }
 
 async function printVerdict(
-  analysis: ModelVerdictResult,
+  checked: ModelVerdictResult,
   flags: PrintFlags,
   subject: CheckedFileContext,
 ): Promise<ExitCode> {
-  const { verdict, interpretation, remarks, elements } = analysis;
+  const { verdict = checked.verdict, assessment } =
+    (await applyKnownFailures(checked.verdict, subject)) ?? {};
+  const analysis = { ...checked, verdict };
+  const { interpretation, remarks, elements } = analysis;
   const { file } = subject;
-  const assessment = await applyKnownFailures(verdict, subject);
-  const code = exitCodeOfVerdict(verdict, assessment?.expectations);
+  const code = exitCodeOfVerdict(verdict, assessment?.expectations, assessment?.losses);
   if (isVacuouslyValid(verdict)) process.stderr.write(formatEmptyHistoryError(file, verdict));
   if (flags.json === true) {
     const line: CheckCommandJsonLine = {
@@ -166,7 +168,7 @@ async function writeExplanation(
 async function applyKnownFailures(
   verdict: JudgeVerdict,
   { expected, manifest, path, limits }: CheckedFileContext,
-): Promise<ViolationAssessment | undefined> {
+): Promise<AssessedVerdict<JudgeVerdict> | undefined> {
   if (expected === undefined || manifest === undefined) return undefined;
   const { assessViolations } = await import('../../analysis/checks/diagnose.ts');
   const { excuseKnownViolations, formatUtcDate } =
@@ -192,7 +194,10 @@ async function formatVerdict(
   const known =
     assessment === undefined
       ? ''
-      : (await import('../../report/text/anomalies.ts')).describeAnomalies(assessment.anomalies) +
+      : (await import('../../report/text/anomalies.ts')).describeAnomalies(
+          assessment.anomalies,
+          assessment.losses,
+        ) +
         (await import('../../report/text/result.ts')).describeKnownFailures(
           assessment.expectations,
         );

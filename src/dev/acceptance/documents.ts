@@ -13,6 +13,9 @@ export interface StableOutputFields {
 /** Matches keys that depend on the result or the measurement, and are not fixed fields. */
 const DYNAMIC_KEY_PATTERN = /(^|\.)(engines|config|settings)\.|\.limit\.node$/;
 
+/** Inserts are 5 % of the operations of YCSB's workloads D and E, so a short benchmark may have none. */
+const RARE_OPERATION_PATTERN = /\.latencyByType\.insert\b/;
+
 /** Matches elements of a model's example values. A new model may add a JSON type there. */
 const MODEL_EXAMPLE_JSON_PATH = /^models\[\]\.words\[\]\.(input|output)\[\]$/;
 
@@ -66,6 +69,7 @@ export function findIncompatibilities(
   const fields = Object.entries(before.fields).flatMap(([field, types]) => {
     const known = types.split(' or ');
     const found = now.fields[field];
+    if (found === undefined && RARE_OPERATION_PATTERN.test(field)) return [];
     if (found === undefined) return [`the field ${field} is missing`];
     const present = found.split(' or ');
     const isCompatible = MODEL_EXAMPLE_JSON_PATH.test(field)

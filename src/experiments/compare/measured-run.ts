@@ -60,7 +60,7 @@ export async function readMeasuredRun(
     MEASURABLE_EXIT_CODES.has(exit) && outcome?.interrupted === false && isMeasured;
   const isPromised =
     anomalies.length > 0 && anomalies.every(({ excusedBy }) => excusedBy === 'promise');
-  const valid = isPromised || verdict?.valid;
+  const valid = isPromised ? outcome?.losses?.undecided === undefined || 'unknown' : verdict?.valid;
   return {
     ...position,
     seed: manifest?.seed ?? '',

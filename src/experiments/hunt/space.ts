@@ -10,7 +10,6 @@ import { UserError } from '../../lib/user-error.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import type { KnownViolationEntry } from '../../results/expectations.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
-import { excusesEffectsOfLosses } from '../../analysis/anomalies/classify-key.ts';
 import { addCustomNemeses } from '../run/custom-nemesis.ts';
 import { documentedAnomalies } from '../run/documented-anomalies.ts';
 import { loadExpectFlagFile } from '../run/expectations.ts';
@@ -27,7 +26,7 @@ import type { ReplayOptions } from '../run/replay-file.ts';
 import { findDelayKind, listDrawableFaults } from './drawable-faults.ts';
 import { type DrawableFault, isKill } from './schedules.ts';
 import { DEFAULT_RUN_FLAGS, mergeOptions } from '../../lib/options/values.ts';
-import { needsOf } from '../../analysis/checks/table.ts';
+import { causesUndeclaredDuplicates } from '../../analysis/losses/consequences.ts';
 
 /** Small clusters start sooner, and fewer faults take their quorum. Some bugs need five nodes. */
 const NODE_COUNTS = [3, 3, 3, 5];
@@ -202,12 +201,9 @@ async function listWorkloadChoices(
       if (config === undefined || isSubstitute) continue;
       const { weaknesses } = documentedAnomalies(config.promise, config.workload);
       // A documented loss would appear as a finding of another kind.
-      const isUnclassified =
-        !needsOf(config.workload).hasLevels &&
-        weaknesses.some(
-          ({ allows }) =>
-            allows.includes('lost-write') && !excusesEffectsOfLosses(config.workload.model, allows),
-        );
+      const isUnclassified = weaknesses.some(({ allows }) =>
+        causesUndeclaredDuplicates(config.workload.model, allows),
+      );
       if (isUnclassified && workload !== base.workload.name) continue;
       // Each trial learns the weaknesses of such a stack from its servers.
       const hasDocumentedAnomalies = weaknesses.length > 0 || readsSettingsAfterStart(config);

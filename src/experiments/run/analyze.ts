@@ -30,6 +30,7 @@ import { checkCatchUpGate } from './lag-measurement.ts';
 import { suggestReplicasFlag } from './replicas.ts';
 import { checkProbeWrites } from '../../harness/gates/probe-writes.ts';
 import { sendNote } from '../control.ts';
+import { decideExcuses } from '../../results/excuses.ts';
 
 /** The checker's time budget after an interruption, when the user wants a quick exit. */
 const INTERRUPTED_CHECK_BUDGET_NS = 5_000_000_000;
@@ -74,15 +75,18 @@ export async function analyzeRun(
   const { target, workload, promise } = config;
   const today = formatUtcDate(new Date(manifest?.startedAt ?? Date.now()));
   const run = { target: target.name, workload: workload.name, today };
-  const assessment = await attempt(
+  const assessed = await attempt(
     assessViolations(
       paths,
       verdict,
       { ...documentedAnomalies(promise, workload), isRaft: target.protocol === 'raft' },
       (found) => expected && excuseKnownViolations(expected, run, verdict, found),
-      checkerBudget(recorded, context),
+      { ...checkerBudget(recorded, context), model: workload.model },
     ),
   );
+  const { assessment, verdict: shown = verdict } = assessed ?? {};
+  if (shown !== undefined && shown !== verdict) await attempt(saveVerdict(shown, context));
+  const excuses = decideExcuses(assessment ?? {}, flags.allowDocumented === true);
   const hints = suggestReplicasFlag(config, assessment?.anomalies);
   for (const hint of hints) sendNote(control, `note: ${hint}\n`);
   const outcome: RunOutcome = {
@@ -96,12 +100,13 @@ export async function analyzeRun(
     silentNodes: control.signal.aborted ? [] : (result?.silentNodes ?? []),
     expectations: null,
     ...assessment,
+    ...(verdict?.valid === false && { excuses }),
   };
   const { load, faults = [], audit, gateFailures: failed = [] } = result ?? {};
   const [{ statistics }, { storage }] = [measured, recorded];
   const gateFailures = [...failed, ...measured.gateFailures];
   const facts = {
-    verdict,
+    verdict: shown,
     statistics,
     load,
     faults,
@@ -111,11 +116,7 @@ export async function analyzeRun(
     exits,
     findings,
   };
-  const { anomalies = [], expectations } = assessment ?? {};
-  const isDocumented = anomalies.length > 0 && anomalies.every((one) => one.excusedBy !== null);
-  const isExcused =
-    expectations?.excuses === true || (flags.allowDocumented === true && isDocumented);
-  const exit = exitCodeOfResults(listCheckResults({ ...facts, outcome }, isExcused));
+  const exit = exitCodeOfResults(listCheckResults({ ...facts, outcome }, excuses.isApplied));
   const results = { ...facts, outcome: { ...outcome, exit } };
   return { config, errors, results, exit, reads, program: manifest?.program ?? null };
 }

@@ -36,9 +36,15 @@ export function documentedAnomalies(
 
 function weaknessesOfGuarantee(promise: ConsistencyPromise): readonly Weakness[] {
   if (promise.consistency === 'linearizable') return [];
-  const { allows = ['stale-read'], note, needs, needsOldLeader } = promise;
+  const { allows = ['stale-read'], note, needs, needsOldLeader, windowNs } = promise;
   return [
-    { allows, note, ...(needs && { needs }), ...(needsOldLeader === true && { needsOldLeader }) },
+    {
+      allows,
+      note,
+      ...(needs && { needs }),
+      ...(needsOldLeader === true && { needsOldLeader }),
+      ...(windowNs !== undefined && { windowNs }),
+    },
   ];
 }
 
@@ -49,6 +55,7 @@ const PROMISE_MEMBERS: Record<keyof Extract<ConsistencyPromise, { consistency: '
     allows: true,
     needs: true,
     needsOldLeader: true,
+    windowNs: true,
     models: true,
     isolation: true,
     leaderServesReads: true,

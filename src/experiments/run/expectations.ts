@@ -1,7 +1,6 @@
 import type { MemberNode, ValueNode } from '@humanwhocodes/momoa';
 import type { RunViolationsAndFaults } from '../../analysis/anomalies/classify.ts';
-import { matchesKnownViolation } from '../../analysis/anomalies/excuses.ts';
-import type { ViolationGroup } from '../../analysis/anomalies/violation.ts';
+import { coversByKind, findExcuse, mayCover, toExcuse } from '../../analysis/anomalies/excuses.ts';
 import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
 import type { Target } from '../../contracts/target.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
@@ -17,6 +16,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import { FileErrorWithPosition, parseJsonWithPositions } from '../../results/json-document.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { errorMessage } from '../../lib/text.ts';
+import { findWindowProblem } from '../../contracts/anomaly.ts';
 
 export interface KnownViolationsFile {
   readonly file: string;
@@ -31,6 +31,7 @@ const ALLOWED_ENTRY_FIELDS: ReadonlySet<string> = new Set([
   'check',
   'kinds',
   'faults',
+  'windowNs',
   'key',
   'invariant',
   'f',
@@ -130,7 +131,7 @@ function parseKnownViolation(
 ): KnownViolationEntry {
   if (entry.type !== 'Object')
     throw new FileErrorWithPosition(entry.loc.start, `${location} must be an object`);
-  const fields = new Map<string, string | readonly string[]>();
+  const fields = new Map<string, string | number | readonly string[]>();
   const isOfTarget = entry.members.some(
     ({ name, value }) =>
       nameOf(name) === 'target' && value.type === 'String' && value.value === target?.name,
@@ -152,7 +153,7 @@ function parseKnownViolation(
     }
     const wrong = findFieldValueProblem(field, value);
     if (wrong !== undefined) throw new FileErrorWithPosition(value.loc.start, `${at} ${wrong}`);
-    if (value.type === 'String') fields.set(field, value.value);
+    if (value.type === 'String' || value.type === 'Number') fields.set(field, value.value);
   }
   for (const name of REQUIRED_ENTRY_FIELDS) {
     if (!fields.has(name))
@@ -162,7 +163,11 @@ function parseKnownViolation(
     (typeof REQUIRED_ENTRY_FIELDS)[number],
     string
   >;
-  return { ...required, check: EXCUSABLE_CHECK_NAME };
+  const known = { ...required, check: EXCUSABLE_CHECK_NAME };
+  const problem = findWindowProblem(toExcuse(known));
+  if (problem !== undefined)
+    throw new FileErrorWithPosition(entry.loc.start, `${location}.${problem}`);
+  return known;
 }
 
 function nameOf(name: MemberNode['name']): string {
@@ -200,6 +205,8 @@ function findAnomalyKindProblem(name: string): string | undefined {
 
 /** Returns why the field cannot have this value, or undefined if the value is valid. */
 function findFieldValueProblem(field: string, node: ValueNode): string | undefined {
+  if (field === 'windowNs')
+    return node.type === 'Number' ? undefined : 'must be a number of nanoseconds';
   if (node.type !== 'String' || node.value === '') return 'must be a non-empty string';
   const shown = JSON.stringify(node.value.slice(0, 60));
   if (field === 'check' && node.value !== EXCUSABLE_CHECK_NAME) {
@@ -230,14 +237,17 @@ export function excuseKnownViolations(
   { violations, faults }: RunViolationsAndFaults,
 ): KnownViolationsReport {
   const { target, workload, today } = run;
-  const isCovered = (entry: KnownViolationEntry, violation: ViolationGroup): boolean =>
-    matchesKnownViolation(entry, violation, { verdict, faults });
+  const context = { verdict, faults };
   const isComplete = verdict !== undefined && verdict.keys.unknown === 0;
   const own = entries.filter((each) => each.target === target && each.workload === workload);
   const applied = own.map((expectation): KnownViolationResult => {
-    const covered = violations.filter((violation) => isCovered(expectation, violation));
+    const [excuse, isExpired] = [toExcuse(expectation), today > expectation.expires];
+    // No history is weakened for an expired entry.
+    const covers = isExpired ? mayCover : coversByKind;
+    const covered = violations.filter(
+      (one) => one.explainedBy?.includes(expectation) === true || covers(excuse, one, context),
+    );
     const keys = new Set(covered.map(({ key }) => key)).size;
-    const isExpired = today > expectation.expires;
     const seen = isExpired ? 'expired' : 'seen';
     return {
       expectation,
@@ -246,8 +256,10 @@ export function excuseKnownViolations(
       keys,
     };
   });
-  const valid = own.filter(({ expires }) => today <= expires);
-  const unknown = violations.filter((each) => !valid.some((entry) => isCovered(entry, each)));
+  const ofEntries = { ...context, expectations: { entries: applied }, weaknesses: [] };
+  const unknown = violations.filter(
+    (one) => findExcuse(one, ofEntries).excusedBy !== 'expectation',
+  );
   const unexcusedKeys = new Set(unknown.map(({ key }) => key));
   const isClassified = violations.length > 0;
   const failedKeys = isClassified ? (verdict?.failures.map(({ key }) => key) ?? []) : [];

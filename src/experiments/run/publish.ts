@@ -14,6 +14,7 @@ import type { RunContext } from './record.ts';
 import { saveReports } from './save.ts';
 import { describeRunInFull, type RunEnding, sendRunEnding, sendRunSummary } from './summary.ts';
 import { describeDocumentedAnomalies } from './system.ts';
+import { nameAppliedExcuse } from '../../results/excuses.ts';
 
 /** The nodes' archived data is deleted after these exit codes. Only a failed run needs it. */
 const EXITS_THAT_DELETE_NODE_DATA: ReadonlySet<ExitCode> = new Set([
@@ -29,7 +30,7 @@ export async function publishRun(
   args: readonly string[],
 ): Promise<{ readonly exit: ExitCode; readonly json: RunJson; readonly directory: string }> {
   const { flags, paths, control, clock, hooks } = context;
-  const [{ seed, nodes, target }, { expectations, notes = [] }] = [config, facts.outcome];
+  const [{ seed, nodes, target }, { notes = [] }] = [config, facts.outcome];
   const plantedBug = config.defect?.name;
   const argv = ['gong', ...args];
   const network = config.roundTrips && { rtt: config.roundTrips.description };
@@ -53,7 +54,8 @@ export async function publishRun(
     ? describeRemainingKeys([footprint], paths.root)
     : undefined;
   const endWith = (exit: ExitCode, isPageWritten: boolean): RunEnding => {
-    const meaning = expectations?.excuses === true && exit === 0 ? 'known' : exitCodeName(exit);
+    const meaning =
+      (exit === 0 ? nameAppliedExcuse(facts.outcome) : undefined) ?? exitCodeName(exit);
     const status = `exit ${exit} (${meaning})   seed ${seed}   ${paths.root}`;
     return { exit, status, keys, page: isPageWritten ? paths.report : undefined };
   };

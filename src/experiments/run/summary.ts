@@ -88,9 +88,11 @@ export function describeRunInFull({ results, identity, thresholds, promise }: Fi
 
 /** Formats the violations by kind, and every diagnosis; empty without violations. */
 export function describeDiagnoses(results: RunResults): string {
-  const { anomalies, diagnoses = [] } = results.outcome ?? {};
+  const { anomalies, losses, diagnoses = [] } = results.outcome ?? {};
   const lines = diagnoses.flatMap((one) => [{ text: '' }, ...explainRunDiagnosis(one, results)]);
-  return describeAnomalies(anomalies) + joinLines(lines.map(({ text }) => escapeToOneLine(text)));
+  return (
+    describeAnomalies(anomalies, losses) + joinLines(lines.map(({ text }) => escapeToOneLine(text)))
+  );
 }
 
 /**

@@ -3,7 +3,7 @@ import type { FindingBox } from '../browser/data.ts';
 import { type CheckResult, listLines, selectSuite } from '../check-result.ts';
 import { listCheckResults } from '../check-results.ts';
 import type { LoadedRunDirectory } from '../record.ts';
-import { describeAnomaly } from '../text/anomalies.ts';
+import { describeAnomaly, describeLossCheck } from '../text/anomalies.ts';
 import { truncateAndSanitize } from './texts.ts';
 import { describeFailurePlace, describeStorageUsage } from '../text/storage.ts';
 
@@ -19,6 +19,7 @@ export function buildNonVerdictFindings(record: LoadedRunDirectory): readonly Fi
   );
   const findings: readonly FindingBox[] = [
     { title: 'Excused violations', tone: 'doubt', lines: excused.map(describeAnomaly) },
+    { title: 'Loss windows', tone: 'doubt', lines: describeLossCheck(record.outcome?.losses) },
     { title: 'Protocol and progress', tone, lines: listLines(results, 'protocol') },
     { title: 'Node crashes', tone: 'bad', lines: crashes },
     { title: 'Storage fault before the failure', tone: 'bad', lines: describeFailurePlace(record) },

@@ -38,6 +38,7 @@ import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
 import { replaceFaults } from '../../lib/options/values.ts';
 import { buildConvergenceCharts } from './eventual.ts';
 import { viewVerdict } from '../verdicts/index.ts';
+import { readExcuseDecision } from '../../results/excuses.ts';
 
 const TABLE_ROWS_MAX = 100;
 
@@ -107,7 +108,7 @@ function chooseHeadline(record: LoadedRunDirectory): string {
 
 function verdictSeverityOf({ findings, verdict, outcome }: LoadedRunDirectory): VerdictSeverity {
   if (findings.some(({ severity }) => severity !== 'warning')) return 'bad';
-  if (verdict?.valid === false && outcome?.expectations?.excuses !== true) return 'bad';
+  if (verdict?.valid === false && !readExcuseDecision(outcome).isApplied) return 'bad';
   return outcome === undefined ? 'doubt' : toneOfExit(toKnownExitCode(outcome.exit));
 }
 

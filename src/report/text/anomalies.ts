@@ -1,5 +1,7 @@
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import type { AnomalyKindTally } from '../../results/anomalies.ts';
+import type { LossCheck } from '../../results/excuses.ts';
+import { SECOND } from '../../lib/duration.ts';
 
 /** Formats a count such as `412 × stale-read`. */
 export function formatAnomalyCount({
@@ -18,8 +20,36 @@ export function describeAnomaly(anomaly: AnomalyKindTally): string {
 }
 
 /** Formats the violations by kind for the terminal; empty if there are none. */
-export function describeAnomalies(anomalies: readonly AnomalyKindTally[] = []): string {
+export function describeAnomalies(
+  anomalies: readonly AnomalyKindTally[] = [],
+  losses?: LossCheck,
+): string {
   if (anomalies.length === 0) return '';
-  const lines = anomalies.map((anomaly) => `  ${escapeToOneLine(describeAnomaly(anomaly))}\n`);
+  const lines = [...anomalies.map(describeAnomaly), ...describeLossCheck(losses)].map(
+    (line) => `  ${escapeToOneLine(line)}\n`,
+  );
   return `\nviolations by kind:\n${lines.join('')}`;
+}
+
+const LISTED_WINDOWS_MAX = 3;
+
+export function describeLossCheck(losses: LossCheck | undefined): readonly string[] {
+  if (losses === undefined) return [];
+  const { windows, operationShare, undecided } = losses;
+  const format = (ns: number | null, open: string): string =>
+    ns === null ? open : `${(ns / SECOND).toFixed(1)} s`;
+  const times = windows
+    .slice(0, LISTED_WINDOWS_MAX)
+    .map(
+      ({ startNs, endNs }) => `from ${format(startNs, 'the start')} to ${format(endNs, 'the end')}`,
+    );
+  const more = windows.length > times.length ? `, and ${windows.length - times.length} more` : '';
+  return [
+    `${Math.ceil(100 * operationShare)}% of the operations may be lost, and count as unknown: ${times.join(', ')}${more}`,
+    ...(undecided === undefined ? [] : [describeUndecidedLoss(undecided)]),
+  ];
+}
+
+export function describeUndecidedLoss(why: string): string {
+  return `it is undecided whether the declared loss explains all violations: ${why}`;
 }

@@ -27,6 +27,7 @@ import { explainRunDiagnosis, viewVerdict } from '../verdicts/index.ts';
 import { describeLingeringDamage } from '../lingering-damage.ts';
 import type { StalenessSummary } from '../../analysis/staleness/report.ts';
 import { describeVisibility } from './visibility.ts';
+import { describeLossCheck } from './anomalies.ts';
 
 const LISTED_ITEMS_MAX = 3;
 const CRASH_LOG_LINES_MAX = 8;
@@ -142,6 +143,7 @@ export function summarizeViolations(run: RunResults): readonly SummaryLine[] {
       priority: 1 + i,
     })),
     ...withPriority(2, labelLines('documented', ...[...new Set(documented)].slice(0, 2))),
+    ...withPriority(1, labelLines('windows', ...describeLossCheck(run.outcome?.losses))),
   ];
 }
 

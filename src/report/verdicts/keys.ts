@@ -11,6 +11,7 @@ import { limitLines, withPriority } from '../text/fit-lines.ts';
 import { formatKeyLabel } from '../text/run-details.ts';
 import { explainKeys, explainUndecidedKeys } from '../text/verdict.ts';
 import { findOpenHeadline, NOTHING_PROVED, type VerdictView } from './view.ts';
+import { readExcuseDecision } from '../../results/excuses.ts';
 
 const NAME = 'linearizable';
 /** The maximum number of failed or undecided keys that get their own result. */
@@ -149,8 +150,7 @@ function describeVerdict(
   { outcome }: RunResults,
 ): string {
   const of = `of ${plural(keys.total, 'key')}`;
-  const { anomalies = [] } = outcome ?? {};
-  const isDocumented = anomalies.length > 0 && anomalies.every((a) => a.excusedBy === 'promise');
+  const isDocumented = readExcuseDecision(outcome).coveredBy === 'promise';
   const weaker = isDocumented ? '; the target documents these kinds of violation' : '';
   if (valid === false)
     return `The operations on ${keys.invalid} ${of} cannot be linearized${weaker}`;

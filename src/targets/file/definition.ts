@@ -12,6 +12,7 @@ import { INSTANCE_ROLE, type NodeRole } from '../../lib/roles.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { isRecord } from '../responses.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
+import { findWindowProblem } from '../../contracts/anomaly.ts';
 
 const SEE_DOCS_HINT = 'see docs/reference/target-file.md';
 
@@ -333,18 +334,30 @@ export function findMalformedWeakness(promise: ConsistencyPromise): string | und
   for (const [i, weakness] of weaknesses.entries()) {
     const label = `weaknesses[${i}]`;
     if (!isRecord(weakness)) return `${label} must be an object with allows and note`;
-    const { allows: kinds, note, faults, needs: condition, needsOldLeader: _, ...rest } = weakness;
+    const {
+      allows: kinds,
+      note,
+      faults,
+      needs: condition,
+      needsOldLeader: _,
+      windowNs: __,
+      ...rest
+    } = weakness;
     const [unknown] = Object.keys(rest);
     if (unknown !== undefined)
-      return `${label}.${unknown} is not a known member (allows, note, faults, needs, needsOldLeader)`;
+      return `${label}.${unknown} is not a known member (allows, note, faults, needs, needsOldLeader, windowNs)`;
     if (!isCondition(condition)) return `${label}.needs ${INVALID_CONDITION_MESSAGE}`;
     if (!areAnomalyKinds(kinds)) return `${label}.allows ${INVALID_ANOMALIES_MESSAGE}`;
     if (!isNonEmptyString(note)) return `${label}.note must be a string`;
     if (faults !== undefined && !isStringList(faults)) {
       return `${label}.faults must be an array of fault kinds, such as ['kill']`;
     }
+    const problem = findWindowProblem(weakness);
+    if (problem !== undefined) return `${label}.${problem}`;
   }
-  return undefined;
+  return consistency === 'weaker'
+    ? findWindowProblem({ ...promise, allows: allows ?? [] })
+    : undefined;
 }
 
 const INVALID_ANOMALIES_MESSAGE = `must be an array of anomaly kinds: ${ANOMALY_KINDS.join(', ')}`;

@@ -150,10 +150,11 @@ function moveFaultsToWeakness(
     faults,
     needs,
     needsOldLeader,
+    windowNs,
     weaknesses = [],
     ...rest
   } = promise;
-  const weakness = { allows, note: rest.note, faults, needs, needsOldLeader };
+  const weakness = { allows, note: rest.note, faults, needs, needsOldLeader, windowNs };
   return { ...rest, allows: [], weaknesses: [weakness, ...weaknesses] };
 }
 

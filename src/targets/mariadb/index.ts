@@ -22,6 +22,8 @@ import {
 } from './session.ts';
 import { MYSQL_DRIVER_AND_DIALECT } from './wire.ts';
 import { deriveServerSettings, MARIADB_OPTION_RULES } from './options.ts';
+import { limitLossTo } from '../unsynced-weakness.ts';
+import { SECOND } from '../../lib/duration.ts';
 
 /** See `SYNC_BINLOG_FLAGS` in `launch.ts`. */
 const UNSYNCED_COMMIT_WEAKNESS: Weakness = {
@@ -151,12 +153,16 @@ async function readSettings(
   const read = async (name: string): Promise<string> =>
     (await queryIfVariableExists(query, `SELECT @@${name}`)) ?? '';
   const hasBinlog = (await isVariableEnabled(query, 'log_bin')) === true;
+  const flush = await read('innodb_flush_log_at_trx_commit');
   return {
     snapshotIsolation: requested ?? String(hasSnapshotIsolation === true),
     galera: String((await isVariableEnabled(query, 'wsrep_on')) === true),
     readOnly: String((await isVariableEnabled(query, 'read_only')) === true),
     syncedBinlog: String(hasBinlog && (await read('sync_binlog')) === '1'),
-    innodb_flush_log_at_trx_commit: await read('innodb_flush_log_at_trx_commit'),
+    innodb_flush_log_at_trx_commit: flush,
+    ...(['0', '2'].includes(flush) && {
+      innodb_flush_log_at_timeout: (await read('innodb_flush_log_at_timeout')) || '1',
+    }),
   };
 }
 
@@ -214,7 +220,13 @@ function durabilityWeaknesses(servers: ServerSettings): readonly Weakness[] {
     anyServerHasSetting(servers, 'innodb_flush_log_at_trx_commit', value),
   );
   const note = `with innodb_flush_log_at_trx_commit=${unsynced} a crash may lose the latest commits`;
-  const loss = { allows: LOST_COMMIT_ANOMALIES, note };
+  // InnoDB flushes its log at this interval in seconds.
+  const intervals = (servers['innodb_flush_log_at_timeout'] ?? '1').split(',').map(Number);
+  const loss = {
+    allows: LOST_COMMIT_ANOMALIES,
+    note,
+    ...limitLossTo(Math.max(1, ...intervals) * SECOND),
+  };
   if (unsynced === '0') return [{ ...loss, faults: ['may-crash-node'] }];
   return [
     // With the value 2 a commit still reaches the page cache.

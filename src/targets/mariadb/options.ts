@@ -62,7 +62,9 @@ export function deriveServerSettings(options: ServerOptions, nodes: number): Ser
   const isSyncless = (read('debug-no-sync') ?? '0') !== '0';
   const flush = read('innodb-flush-log-at-trx-commit') ?? (isSyncless ? '2' : undefined);
   const hasSyncedBinlog = read('log-bin') !== '0' && (read('sync-binlog') ?? '1') === '1';
+  const timeout = isSyncless ? 'never' : read('innodb-flush-log-at-timeout');
   return {
+    ...(timeout !== undefined && { innodb_flush_log_at_timeout: timeout }),
     ...(flush !== undefined && { innodb_flush_log_at_trx_commit: flush }),
     ...(nodes === 1 && !hasSyncedBinlog && { syncedBinlog: 'false' }),
     ...(read('innodb-doublewrite') === '0' && { innodb_doublewrite: 'OFF' }),

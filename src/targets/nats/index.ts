@@ -12,9 +12,10 @@ import { NATS_FOOTPRINT } from './footprint.ts';
 import { StreamSetupAndLeaderProber } from './probe.ts';
 import { KV_BUCKET_STREAM, QUEUE_STREAM } from './streams.ts';
 import { natsLaunchSpec } from './launch.ts';
-import { describeDelayedSync, natsSettings } from './settings.ts';
-import { unsyncedWeakness } from '../unsynced-weakness.ts';
+import { findSyncIntervalNs, natsSettings } from './settings.ts';
+import { limitLossTo, unsyncedWeakness } from '../unsynced-weakness.ts';
 import { acceptAddresses } from '../endpoints/address-only.ts';
+import { formatDuration } from '../../lib/duration.ts';
 
 /** Creates the NATS JetStream target, with a key-value bucket and a stream for queues. */
 export function makeNatsTarget(): Target & LaunchableTarget {
@@ -32,13 +33,16 @@ export function makeNatsTarget(): Target & LaunchableTarget {
     versions: makeVersionProvider('nats'),
     fatalPatterns: [/^panic: /, /^fatal error: /, /\[FTL\]/],
     survivesWith: (settings) =>
-      describeDelayedSync(settings) === undefined ? ['power', 'disk'] : [],
+      findSyncIntervalNs(settings) === undefined ? ['power', 'disk'] : [],
     promises(context) {
       const promise = promisedConsistency(context);
-      const delay = describeDelayedSync(context.settings);
-      if (delay === undefined) return promise;
+      const intervalNs = findSyncIntervalNs(context.settings);
+      if (intervalNs === undefined) return promise;
       // Source: "Syncing data to disk" in the JetStream concepts of NATS's manual.
-      const unsynced = unsyncedWeakness(`with a sync ${delay}`);
+      const unsynced = {
+        ...unsyncedWeakness(`with a sync every ${formatDuration(intervalNs)}`),
+        ...limitLossTo(intervalNs),
+      };
       return { ...promise, weaknesses: [...(promise.weaknesses ?? []), unsynced] };
     },
     dataFiles: ['jetstream/**/msgs/*.blk', 'jetstream/**/snapshots/*'],

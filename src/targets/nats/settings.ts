@@ -1,4 +1,4 @@
-import { formatDuration, parseDuration } from '../../lib/duration.ts';
+import { parseDuration } from '../../lib/duration.ts';
 import { durationParser, type SettingValueParser } from '../../lib/setting-forms.ts';
 import { defineSettings, type SettingsParser } from '../define-settings.ts';
 
@@ -39,10 +39,7 @@ export const natsSettings: SettingsParser<{ readonly syncInterval: string }> = d
   },
 );
 
-/** Describes when the servers sync their files, unless they sync each write. */
-export function describeDelayedSync(
-  settings: Readonly<Record<string, string>>,
-): string | undefined {
-  const intervalNs = parseDuration(natsSettings.parse(settings).syncInterval);
-  return intervalNs === undefined ? undefined : `every ${formatDuration(intervalNs)}`;
+/** Returns undefined if the servers sync each write. */
+export function findSyncIntervalNs(settings: Readonly<Record<string, string>>): number | undefined {
+  return parseDuration(natsSettings.parse(settings).syncInterval);
 }

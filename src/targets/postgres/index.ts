@@ -17,6 +17,8 @@ import { isYugabyteOutcomeUnknown, PG_DRIVER_AND_DIALECT } from './wire.ts';
 import { findOption } from '../server-options.ts';
 import { listDisabledParameters, POSTGRES_OPTION_RULES } from './options.ts';
 import { prepareCompatibleSession, preparePostgresSession } from './session.ts';
+import { limitLossTo } from '../unsynced-weakness.ts';
+import { parseDuration } from '../../lib/duration.ts';
 
 /** The defaults shared by all systems that use PostgreSQL's protocol. */
 export const PG_COMPATIBLE_SYSTEM_BASE: Pick<
@@ -51,11 +53,20 @@ export function makePostgresTarget(): Target {
     choices: { replication: ['async', 'sync', 'apply'] },
     launchChoices: ['replication'],
     optionRules: POSTGRES_OPTION_RULES,
-    deriveSettings: (options) => listDisabledParameters(options),
+    deriveSettings: (options) => {
+      const delay = findOption(options, WRITER_DELAY)?.value;
+      return {
+        ...listDisabledParameters(options),
+        ...(delay !== undefined && { [WRITER_DELAY]: delay }),
+      };
+    },
     isDurable: (_, servers) =>
       [...DURABILITY_SETTINGS, 'full_page_writes'].every((name) => servers[name] !== 'off'),
     documentedGuarantee(config, deployment) {
-      const weaknesses = durabilityWeaknesses(deployment.servers);
+      const weaknesses = durabilityWeaknesses(
+        deployment.servers,
+        findCommitDelayNs(deployment.servers),
+      );
       return deployment.nodes === 1
         ? { ...PG_COMPATIBLE_SYSTEM_BASE.documentedGuarantee(config, deployment), weaknesses }
         : { ...guaranteeWithStandbys(config), weaknesses: [STANDBY_ORDER_WEAKNESS, ...weaknesses] };
@@ -126,23 +137,38 @@ export function listDataFiles(directory: string): readonly string[] {
 }
 
 const DURABILITY_SETTINGS = ['fsync', 'synchronous_commit'];
+const WRITER_DELAY = 'wal_writer_delay';
 
 /** Reads the settings that decide whether a commit survives a crash. */
 export async function readDurabilitySettings(query: QueryFunction): Promise<ServerSettings> {
   const settings: Record<string, string> = {};
   for (const name of DURABILITY_SETTINGS)
     settings[name] = (await query(`SHOW ${name}`)).value ?? '';
+  if (settings['synchronous_commit'] === 'off')
+    settings[WRITER_DELAY] = (await query(`SHOW ${WRITER_DELAY}`)).value ?? '';
   return settings;
 }
 
+/** A commit is flushed within three times `wal_writer_delay` (PostgreSQL's manual, "Asynchronous Commit"). */
+function findCommitDelayNs(servers: ServerSettings): number {
+  const delays = (servers[WRITER_DELAY] ?? '200ms').split(',');
+  return (
+    3 * Math.max(...delays.map((text) => parseDuration(text.replace(/\d$/, '$&ms')) ?? Infinity))
+  );
+}
+
 /** Returns the weaknesses listed in PostgreSQL's manual under "Non-Durable Settings". */
-export function durabilityWeaknesses(servers: ServerSettings): readonly Weakness[] {
+export function durabilityWeaknesses(
+  servers: ServerSettings,
+  commitDelayNs?: number,
+): readonly Weakness[] {
   return DURABILITY_SETTINGS.filter((name) => anyServerHasSetting(servers, name, 'off')).map(
     (name) => ({
       allows: LOST_COMMIT_ANOMALIES,
       note: `with ${name}=off a crash loses the latest commits`,
       // Without fsync a commit still reaches the page cache.
       faults: [name === 'fsync' ? 'may-lose-unsynced-data' : 'may-crash-node'],
+      ...(name === 'synchronous_commit' && limitLossTo(commitDelayNs)),
     }),
   );
 }

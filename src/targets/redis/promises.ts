@@ -5,9 +5,11 @@ import { SUPPORTED_MODELS } from './commands.ts';
 import {
   evictsKeys,
   findEffectiveFsync,
+  findSyncDelayNs,
   type RedisVariant,
   makeRedisSettingsParser,
 } from './settings.ts';
+import { limitLossTo } from '../unsynced-weakness.ts';
 
 /** Sources: the pages on replication, persistence and Sentinel in Redis's documentation. */
 export function promisedConsistency(
@@ -58,8 +60,11 @@ export function restartWeaknesses(
     const fsync = findEffectiveFsync(flavor, settings);
     // A clean shutdown syncs the append-only file, but `never` runs without that file.
     const faults = [fsync === 'never' ? 'may-restart-node' : 'may-crash-node'];
+    // Servers with their own configuration report only whether they sync every write.
+    const isBounded = serverSettings === undefined && allows.includes('lost-write');
+    const window = isBounded && limitLossTo(findSyncDelayNs(flavor, settings));
     return [
-      ...(fsync === 'always' ? [] : [{ allows, note: consequence, faults }]),
+      ...(fsync === 'always' ? [] : [{ allows, note: consequence, faults, ...window }]),
       ...(evictsKeys(flavor, settings)
         ? [{ allows, note: 'a full server evicts keys', needs: 'eviction' as const }]
         : []),

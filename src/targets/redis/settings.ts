@@ -5,6 +5,7 @@ import {
   type UnparsedSettingValues,
 } from '../define-settings.ts';
 import { findOption, type ServerOptionRules } from '../server-options.ts';
+import { SECOND } from '../../lib/duration.ts';
 
 /** The target's name, which is also the prefix of its settings. */
 export type RedisVariant = 'redis' | 'valkey' | 'redlock';
@@ -89,4 +90,23 @@ export function evictsKeys(flavor: RedisVariant, settings: UnparsedSettingValues
   return (
     limit > 0 && policy.startsWith(flavor === 'redlock' ? '' : 'all') && policy !== 'noeviction'
   );
+}
+
+/**
+ * With `everysec`, Redis delays a write to its file for up to two seconds (Redis's manual, "Diagnosing
+ * latency issues"). A promoted replica may not have a complete file yet, so Sentinel has no such bound.
+ */
+export function findSyncDelayNs(
+  flavor: RedisVariant,
+  settings: UnparsedSettingValues,
+): number | undefined {
+  const parser = makeRedisSettingsParser(flavor);
+  const { fsync, sentinels } = parser.parse(settings);
+  const read = (name: string): string | undefined =>
+    findOption(parser.serverOptions(settings), name)?.value.toLowerCase();
+  const isPeriodic =
+    (read('appendfsync') ?? fsync) === 'everysec' && read('no-appendfsync-on-rewrite') !== 'yes';
+  return isPeriodic && sentinels === 0 && findEffectiveFsync(flavor, settings) !== 'never'
+    ? 2 * SECOND
+    : undefined;
 }

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { analyzeHistory } from '../../judge/analyze.ts';
-import { classifyRunViolations } from '../../checks/diagnose.ts';
+import { classifyVerdict } from '../../checks/index.ts';
+import { readRunEvidence } from '../classify.ts';
 
 const LATE_CAS = [
   ['invoke', 0, 'write', 0],
@@ -28,9 +29,8 @@ test('the example of a violation includes the compare-and-set that wrote the obs
   writeFileSync(cluster, '');
   const analysis = await analyzeHistory({ name: history, paths: [history] });
   if (analysis.type !== 'model') throw new Error('the history was checked for isolation');
-  const { violations } = await classifyRunViolations({ history, cluster }, analysis.verdict, {
-    hasWeakReads: false,
-  });
+  const run = await readRunEvidence({ history, cluster }, { hasWeakReads: false });
+  const violations = await classifyVerdict(analysis.verdict, run);
   const examples = violations.flatMap(({ tallies }) => tallies.map((tally) => tally.example()));
   expect(examples.map(({ operations }) => operations.map(({ line }) => line))).toEqual([
     [1, 3, 4, 6],

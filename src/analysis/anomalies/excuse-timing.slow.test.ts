@@ -1,86 +1,42 @@
 import { expect, test } from 'vitest';
-import {
-  columnsOf,
-  type HistoryEvent,
-  type IsolationLevel,
-  type Json,
-  judgeIsolation,
-  pair,
-  transactionsOf,
-} from '../../../checker/index.ts';
+import type { HistoryEvent, IsolationLevel, Json } from '../../../checker/index.ts';
 import type { Weakness } from '../../contracts/anomaly.ts';
-import { assert, defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
-import type { ClusterEvent } from '../../results/cluster-log.ts';
-import { checkText } from '../eventual/testing/check-text.ts';
-import { ConditionTimeline } from './conditions.ts';
-import { ClusterTimeline } from './diagnosis/cluster-timeline.ts';
-import { PatternMatcher } from './diagnosis/patterns.ts';
-import { listEventualViolations } from './eventual.ts';
-import { matchesKnownViolation, summarizeViolations } from './excuses.ts';
-import { classifyEvents, UNBOUNDED_SEARCH_LIMITS } from './testing/simulated-run.ts';
-import { classifyWithLostWrites } from './transactions.ts';
-import type { ViolationGroup } from './violation.ts';
+import type { RunCheckSettings } from '../judge/interpretation.ts';
+import {
+  assessHistory,
+  parseHistory,
+  parseTransactions,
+} from '../losses/testing/assess-history.ts';
 
 // In every test, the only fault is a kill from 12 s to 14 s, and the final reads begin at 40 s.
-const KILL = { fault: 0, kind: 'kill', effects: ['may-restart-node'], victims: ['n1'] };
-const LOG = [
-  { ...KILL, type: 'inject', time: 12 * SECOND },
-  { ...KILL, type: 'fault', time: 14 * SECOND, outcome: 'injected', healedNs: 14 * SECOND },
-] as unknown as ClusterEvent[];
-const cluster = new ClusterTimeline([]);
-const RUN = { cluster, conditions: new ConditionTimeline(LOG, cluster), finalReadsNs: 40 * SECOND };
-
-/** Parses the steps `SECOND F INPUT OUTPUT` of one process. The final reads are repeated. */
-function parseHistory(text: string): HistoryEvent[] {
-  return text
-    .split('; ')
-    .flatMap((step) => Array<string>(step.startsWith('41') ? 5 : 1).fill(step))
-    .flatMap((step) => {
-      const [second, f = '', input = 'null', output = input] = step.split(' ');
-      const head = { process: 0, node: 'n1', key: 'k', f, time: Number(second) * SECOND };
-      return [
-        { ...head, type: 'invoke' as const, value: JSON.parse(input) },
-        { ...head, type: 'ok' as const, value: JSON.parse(output) },
-      ];
-    })
-    .map((event, index) => ({ ...event, index, time: event.time + index }));
-}
 
 /** Returns the limits with which a weakness excuses all of the violations. */
-function listExcusingLimits(
-  violations: readonly ViolationGroup[],
+async function listExcusingLimits(
+  run: RunCheckSettings,
+  events: readonly HistoryEvent[],
   allows: Weakness['allows'] = ['lost-write', 'stale-read', 'duplicate'],
-): string {
-  expect(violations).not.toEqual([]);
+  hasWeakReads = false,
+): Promise<string> {
   const limits = { needs: { needs: 'restart' }, faults: { faults: ['kill'] } } as const;
-  const faults = LOG.filter((event) => event.type === 'inject');
-  const excuses = (limit: Partial<Weakness>) =>
-    summarizeViolations(violations, {
-      verdict: undefined,
-      expectations: null,
-      faults,
-      weaknesses: [{ allows, note: 'known', ...limit }],
-    }).every(({ excusedBy }) => excusedBy !== null);
-  const entry = {
-    target: '',
-    workload: '',
-    check: 'linearizable',
-    reason: '',
-    expires: '',
-    kinds: allows,
-    ...limits.faults,
-  } as const;
-  expect(
-    violations.every((one) => matchesKnownViolation(entry, one, { verdict: undefined, faults })),
-    'an --expect entry agrees with the same weakness',
-  ).toBe(excuses(limits.faults));
-  if (!excuses({})) return 'no weakness';
-  return Object.entries(limits)
-    .flatMap(([name, limit]) => (excuses(limit) ? name : []))
-    .join(' ');
+  const names = [];
+  for (const [name, limit] of Object.entries(limits)) {
+    const { result } = await assessHistory(run, events, {
+      weaknesses: [{ allows, ...limit }],
+      hasWeakReads,
+    });
+    if (result === 'excused') names.push(name);
+    else if (result !== 'rejected') return result;
+  }
+  return names.join(' ');
 }
+
+const atLevel = (isolation: string, text: string) => ({
+  model: text.includes('append') ? 'list-append' : 'rw-transactions',
+  isolation,
+  check: 'dependencies',
+});
 
 test.each([
   ['register', '1 write 1; 10 write 2; 20 read; 41 read', 'needs faults'],
@@ -103,48 +59,40 @@ test.each([
   ['queue', '1 enqueue 1; 2 dequeue null 1; 3 dequeue null 1', ''],
 ])('the %s %s is excused by: %s', async (model, text, expected) => {
   for (const hasWeakReads of [false, true]) {
-    const violations = await classifyEvents(model, parseHistory(text), { ...RUN, hasWeakReads });
-    expect(listExcusingLimits(violations), `weak reads: ${hasWeakReads}`).toBe(expected);
+    expect(await listExcusingLimits({ model }, parseHistory(text), undefined, hasWeakReads)).toBe(
+      expected,
+    );
   }
 });
 
 test('only an excuse for stale reads covers a missed increment that began after the recovery', async () => {
   const history = parseHistory('1 incr 1; 20 incr 1 2; 41 read null 1');
-  const violations = await classifyEvents('counter', history, { ...RUN, hasWeakReads: false });
-  expect(listExcusingLimits(violations, ['lost-write', 'lost-update'])).toBe('');
+  expect(
+    await listExcusingLimits({ model: 'counter' }, history, ['lost-write', 'lost-update']),
+  ).toBe('');
 });
 
 test('increments that replace lost ones do not prove that a read was only stale', async () => {
   const history = parseHistory('1 incr 1; 20 read null 0; 21 incr 1; 41 read null 1');
-  const violations = await classifyEvents('counter', history, { ...RUN, hasWeakReads: false });
-  expect(listExcusingLimits(violations, ['lost-write'])).toBe('needs faults');
+  expect(await listExcusingLimits({ model: 'counter' }, history, ['lost-write'])).toBe(
+    'needs faults',
+  );
 });
-
-function classifyTransactions(level: IsolationLevel, events: HistoryEvent[], hasWeakReads = false) {
-  const paired = pair(events);
-  assert(paired.ok, 'the events do not pair up into operations');
-  const columns = columnsOf(paired.history.operations);
-  const history = transactionsOf({ columns, lines: undefined });
-  assert(!('message' in history), 'the operations are not transactions');
-  const result = judgeIsolation(history, level);
-  assert(!('message' in result), 'a value is written twice');
-  const run = { ...RUN, hasWeakReads, matcher: new PatternMatcher(cluster, hasWeakReads, columns) };
-  return classifyWithLostWrites(result, columns, run, UNBOUNDED_SEARCH_LIMITS);
-}
-
-const parseTransactions = (text: string) =>
-  parseHistory(text).map(({ index, time, process, type, f, value }) => {
-    return { index, time, process, type, f: 'txn', value: [[...f.split(':'), value]] };
-  });
 
 test.each([
-  ['10 append:x 1; 20 r:x null []; 21 r:x null [1]', 'no weakness'],
-  ['10 w:x 1; 20 r:x; 21 r:x null 1', 'no weakness'],
+  ['10 append:x 1; 20 r:x null []; 21 r:x null [1]', ''],
+  ['10 w:x 1; 20 r:x; 21 r:x null 1', ''],
   ['10 w:x 1; 12.5 r:x; 13 r:x null 1; 20 r:x', 'needs faults'],
-])('a weakness for lost writes alone excuses the transactions %s by: %s', (text, expected) => {
-  const violations = classifyTransactions('strict-serializable', parseTransactions(text));
-  expect(listExcusingLimits(violations, ['lost-write'])).toBe(expected);
-});
+])(
+  'a weakness for lost writes alone excuses the transactions %s by: %s',
+  async (text, expected) => {
+    expect(
+      await listExcusingLimits(atLevel('strict-serializable', text), parseTransactions(text), [
+        'lost-write',
+      ]),
+    ).toBe(expected);
+  },
+);
 
 const EARLY_LOSS = '1 append:x 1; 3 r:x null []; 10 append:y 1; 41 r:x null []; 41 r:y null []';
 const TWO_STALE_READS = '10 w:x 1; 20 r:x; 21 r:x null 1; 30 w:y 1; 31 w:z 1; 32 r:y';
@@ -173,9 +121,8 @@ test.each<[IsolationLevel, string, string]>([
     '1 append:x 1; 3 r:x null []; 4 r:x null [1]; 20 append:x 2; 41 r:x null [2]',
     'needs faults',
   ],
-])('the %s transactions %s are excused by: %s', (level, text, expected) => {
-  const violations = classifyTransactions(level, parseTransactions(text));
-  expect(listExcusingLimits(violations)).toBe(expected);
+])('the %s transactions %s are excused by: %s', async (level, text, expected) => {
+  expect(await listExcusingLimits(atLevel(level, text), parseTransactions(text))).toBe(expected);
 });
 
 test.each([
@@ -190,10 +137,7 @@ test.each([
   ['kafka', '1 send 7 0; 20 send 8 1; 41 poll {"k":0} {"k":[[1,8]]}', 'needs faults'],
   ['kafka', '1 send 7 0; 20 send 8 1; 21 send 9 2; 41 poll {"k":0} {"k":[[2,9]]}', ''],
 ])('the %s history %s is excused by: %s', async (model, text, expected) => {
-  const lines = parseHistory(text).map((event) => `${JSON.stringify(event)}\n`);
-  const { eventual } = await checkText(lines.join(''), model);
-  const violations = listEventualViolations(defined(eventual, 'the model is not eventual'), RUN);
-  expect(listExcusingLimits(violations)).toBe(expected);
+  expect(await listExcusingLimits({ model }, parseHistory(text))).toBe(expected);
 });
 
 /** Simulates a serial store with overlapping clients. The kill undoes the last 20 transactions. */
@@ -249,17 +193,20 @@ test.each([
   ['append', 'serializable'],
 ] as const)(
   'a rollback of %s at %s excuses its cycles, and no unrelated write skew',
-  (write, level) => {
-    for (let seed = 0; seed < 12; seed++) {
-      const classify = (skewSecond?: number) =>
-        classifyTransactions(level, simulateRollback(`${seed}`, write, skewSecond), seed % 2 === 0);
-      const violations = classify();
+  async (write, level) => {
+    for (let seed = 0; seed < 3; seed++) {
+      const judge = (skewSecond?: number) =>
+        listExcusingLimits(
+          atLevel(level, write),
+          simulateRollback(`${seed}`, write, skewSecond),
+          ['lost-write'],
+          seed % 2 === 0,
+        );
       // Without real time, the lost writes of registers may fit elsewhere in the order.
-      if (violations.length === 0 && level === 'serializable') continue;
-      expect(listExcusingLimits(violations, ['lost-write']), `${seed}`).toBe('needs faults');
-      expect(listExcusingLimits(classify([10.8, 11.7, 15][seed % 3])), `${seed}`).toBe(
-        'no weakness',
+      expect(await judge(), `${seed}`).toMatch(
+        level === 'serializable' ? /^(needs faults|valid)$/ : 'needs faults',
       );
+      expect(await judge([10.8, 11.7, 17][seed]), `${seed}`).toBe('');
     }
   },
 );

@@ -1,0 +1,48 @@
+import { columnsOf, MODELS } from '../../../checker/index.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
+import { WHOLE_HISTORY_CHECKS } from '../checks/table.ts';
+import { listOperations } from '../eventual/history.ts';
+import type { LoadedHistory } from '../histories/read.ts';
+import type { AnalysisBudget } from '../judge/analysis-budget.ts';
+import { bindModel } from '../judge/choose-model.ts';
+import { recheckWithCustomModel } from '../judge/custom-model-judge.ts';
+import { recheckKeys } from './recheck-keys.ts';
+import { recheckTransactions } from './recheck-transactions.ts';
+import type { RecheckRequest, RecheckResult } from './recheck.ts';
+import { weakenOutcomes } from './weakening.ts';
+
+export interface CheckedRun {
+  readonly path: string;
+  readonly history: LoadedHistory;
+  readonly verdict: JudgeVerdict;
+  /** The file with the model or the invariants, if the user has named one. */
+  readonly checkFile: string | undefined;
+}
+
+/** Repeats the check behind a verdict on a weakened history. @throws ReadAbortedError */
+export async function recheckRun(
+  { path: name, history, verdict, checkFile }: CheckedRun,
+  request: RecheckRequest,
+  allowance: AnalysisBudget,
+): Promise<RecheckResult> {
+  const [{ weakening }, { model, transactions }] = [request, verdict];
+  if (checkFile !== undefined) return recheckWithCustomModel(checkFile, name, request, allowance);
+  if (transactions !== undefined)
+    return recheckTransactions(
+      { ...transactions, path: name, model },
+      history,
+      weakening,
+      allowance,
+    );
+  const check = WHOLE_HISTORY_CHECKS.get(model);
+  if (check === undefined) {
+    if (!MODELS.has(model)) return { undecided: `the check needs the file of the model ${model}` };
+    return recheckKeys(bindModel(name, history, { model: MODELS.get(model) }), request, allowance);
+  }
+  const operations = weakenOutcomes(listOperations(history.columns), weakening);
+  const columns = columnsOf(operations, listOperations(history.columns.refused));
+  const checkBudget = (): void => allowance.throwIfExhausted();
+  return {
+    verdict: { ...verdict, ...(await check.judge({ ...history, columns }, { name, checkBudget })) },
+  };
+}

@@ -1,0 +1,52 @@
+import type { Operation } from '../../../checker/index.ts';
+import { asArrayOrEmpty, canonicalJson } from '../../../checker/internal.ts';
+import { getOrCreate } from '../../lib/get-or-create.ts';
+import type { ReadWriteValueExtractor } from '../anomalies/provenance.ts';
+import { cutHistory, findWindow, type Weakening, weakenOutcomes } from './weakening.ts';
+
+/**
+ * Like `weakenOutcomes`, but a write keeps its completion if an operation outside the windows has
+ * observed its unique value. Such a write was not lost, so it cannot take effect later. This limit
+ * needs no search, and so also serves the specialized engines and the checks of isolation.
+ */
+export function weakenExceptSurvivors(
+  operations: readonly Operation[],
+  weakening: Weakening,
+  values: ReadWriteValueExtractor,
+  isReadOnly: (operation: Operation) => boolean,
+): readonly Operation[] {
+  const recorded = cutHistory(operations, weakening);
+  const inside = new Set(recorded.filter((one) => findWindow(one, weakening)));
+  if (inside.size === 0) return recorded;
+  const writers = new Map<string, Operation[]>();
+  for (const one of recorded.filter(({ applied }) => applied))
+    for (const value of values.writes(one))
+      getOrCreate(writers, canonicalJson(value), () => []).push(one);
+  const firstWrites = new Map(
+    Array.from(writers, ([value, [first]]) => [value, first?.invoke ?? 0]),
+  );
+  const [survivors, lagging] = [new Map<number, Operation>(), new Set<number>()];
+  for (const one of recorded) {
+    if (one.outcome !== 'ok' || inside.has(one)) continue;
+    const mayLag = one.invokeTime < weakening.lagEndNs && isReadOnly(one);
+    for (const value of values.observes(one, firstWrites)) {
+      const [writer, other] = writers.get(canonicalJson(value)) ?? [];
+      if (writer === undefined || other !== undefined || !inside.has(writer)) continue;
+      if (mayLag) lagging.add(one.id);
+      else getOrCreate(survivors, writer.id, () => withoutReads(writer));
+    }
+  }
+  return weakenOutcomes(recorded, weakening)
+    .filter(({ id }) => !lagging.has(id))
+    .map((one) => survivors.get(one.id) ?? one);
+}
+
+/** A transaction may survive although another one that it has read is lost. */
+function withoutReads(operation: Operation): Operation {
+  if (operation.f !== 'txn') return operation;
+  const steps = asArrayOrEmpty(operation.input).filter((step) => {
+    const [type] = asArrayOrEmpty(step);
+    return type !== 'r' && type !== 'read';
+  });
+  return { ...operation, input: steps, output: steps };
+}

@@ -1,0 +1,78 @@
+import { type Model, MODELS, type Operation } from '../../../checker/index.ts';
+import { getQueueElementJson } from '../anomalies/queue-losses.ts';
+import {
+  COLLECTION_EXTRACTOR,
+  type ReadWriteValueExtractor,
+  REGISTER_EXTRACTOR,
+  TRANSACTION_EXTRACTOR,
+} from '../anomalies/provenance.ts';
+import { isRead } from '../anomalies/relaxation.ts';
+import { weakenExceptSurvivors } from './survivors.ts';
+import { cutHistory, findWindow, type Weakening, weakenOutcomes } from './weakening.ts';
+
+export interface WeakenedKey {
+  /** The operations before the cut, with their recorded outcomes. */
+  readonly recorded: readonly Operation[];
+  readonly operations: readonly Operation[];
+  /** The time before which a weakened operation takes effect, if it ever does, by its id. */
+  readonly deadlinesNs: ReadonlyMap<number, number>;
+}
+
+const VALUES_BY_MODEL: ReadonlyMap<string, ReadWriteValueExtractor> = new Map([
+  ['register', REGISTER_EXTRACTOR],
+  ['cas-register', REGISTER_EXTRACTOR],
+  ['kv', REGISTER_EXTRACTOR],
+  ['txn-kv', TRANSACTION_EXTRACTOR],
+  ['set', COLLECTION_EXTRACTOR],
+  ['append-list', COLLECTION_EXTRACTOR],
+  ['queue', COLLECTION_EXTRACTOR],
+]);
+
+export function weakenKey(
+  all: readonly Operation[],
+  model: Model,
+  weakening: Weakening,
+): WeakenedKey {
+  const recorded = cutHistory(all, weakening);
+  const isBuiltIn = MODELS.get(model.name) === model;
+  const values = isBuiltIn ? VALUES_BY_MODEL.get(model.name) : undefined;
+  const deadlinesNs = new Map<number, number>();
+  let firstNs = Infinity;
+  for (const one of recorded) {
+    const window = findWindow(one, weakening);
+    if (window === undefined || model.isReadOnly(one)) continue;
+    deadlinesNs.set(one.id, Math.max(window.endNs, one.returnTime));
+    firstNs = Math.min(firstNs, one.invokeTime);
+  }
+  const mayLag = (one: Operation): boolean =>
+    isBuiltIn && isRead(one) && firstNs < one.invokeTime && one.invokeTime < weakening.lagEndNs;
+  const operations = values
+    ? weakenExceptSurvivors(recorded, weakening, values, isRead)
+    : weakenOutcomes(recorded, weakening).filter((one) => !mayLag(one));
+  for (const { id, outcome } of operations) if (outcome === 'ok') deadlinesNs.delete(id);
+  const key = { recorded, operations, deadlinesNs };
+  return model.structure === 'queue' ? removeSpareDequeues(key) : key;
+}
+
+/**
+ * A weakened dequeue must not take an element that is lost later. The search for deadlines is too slow
+ * for queues, so only the dequeues of elements that would otherwise block the queue remain.
+ */
+function removeSpareDequeues(key: WeakenedKey): WeakenedKey {
+  const { recorded, operations, deadlinesNs } = key;
+  const listElements = (f: string, some: readonly Operation[]): readonly string[] =>
+    some.filter((one) => one.f === f && one.outcome === 'ok').map(getQueueElementJson);
+  const enqueued = listElements('enqueue', recorded);
+  if (new Set(enqueued).size < enqueued.length) return key;
+  const waiting = new Set(listElements('enqueue', operations)).difference(
+    new Set(listElements('dequeue', operations)),
+  );
+  const spare = new Set(deadlinesNs.keys());
+  for (const one of recorded)
+    if (spare.has(one.id) && waiting.delete(getQueueElementJson(one))) spare.delete(one.id);
+  return {
+    recorded,
+    operations: operations.filter(({ id }) => !spare.has(id)),
+    deadlinesNs: new Map(),
+  };
+}
