@@ -17,7 +17,12 @@ const fault = (effects: readonly string[], from: number, to: number) =>
   [
     { type: 'inject', time: from * SECOND, fault: 0, kind: 'kill', effects, victims: ['n1'] },
     { type: 'fault', time: 99 * SECOND, outcome: 'injected', fault: 0, effects, processes: [] },
-  ].map((event) => ({ ...event, startedNs: from * SECOND, healedNs: to * SECOND }));
+  ].map((event) => ({
+    ...event,
+    victims: ['n1'],
+    startedNs: from * SECOND,
+    healedNs: to * SECOND,
+  }));
 
 /** Returns whether the weakness excuses every violation of the steps, which occur at the given seconds. */
 async function isExcused(

@@ -34,21 +34,23 @@ export function weakenKey(
   weakening: Weakening,
 ): WeakenedKey {
   const recorded = cutHistory(all, weakening);
+  // With an unknown result, an operation such as an empty dequeue could gain an effect.
+  const relevant = recorded.filter((one) => !findWindow(one, weakening) || !model.isReadOnly(one));
   const isBuiltIn = MODELS.get(model.name) === model;
   const values = isBuiltIn ? VALUES_BY_MODEL.get(model.name) : undefined;
   const deadlinesNs = new Map<number, number>();
   let firstNs = Infinity;
-  for (const one of recorded) {
+  for (const one of relevant) {
     const window = findWindow(one, weakening);
-    if (window === undefined || model.isReadOnly(one)) continue;
+    if (window === undefined) continue;
     deadlinesNs.set(one.id, Math.max(window.endNs, one.returnTime));
     firstNs = Math.min(firstNs, one.invokeTime);
   }
   const mayLag = (one: Operation): boolean =>
     isBuiltIn && isRead(one) && firstNs < one.invokeTime && one.invokeTime < weakening.lagEndNs;
   const operations = values
-    ? weakenExceptSurvivors(recorded, weakening, values, isRead)
-    : weakenOutcomes(recorded, weakening).filter((one) => !mayLag(one));
+    ? weakenExceptSurvivors(relevant, weakening, values, isRead)
+    : weakenOutcomes(relevant, weakening).filter((one) => !mayLag(one));
   for (const { id, outcome } of operations) if (outcome === 'ok') deadlinesNs.delete(id);
   const key = { recorded, operations, deadlinesNs };
   return model.structure === 'queue' ? removeSpareDequeues(key) : key;

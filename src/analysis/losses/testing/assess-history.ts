@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { HistoryEvent } from '../../../../checker/index.ts';
 import type { Weakness } from '../../../contracts/anomaly.ts';
-import { assert } from '../../../lib/assert.ts';
+import { assert, defined } from '../../../lib/assert.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { isModulePath } from '../../../lib/module-path.ts';
 import { FINAL_READS_EVENT_NAME } from '../../../results/eventual.ts';
@@ -11,7 +11,11 @@ import type { KnownViolationEntry } from '../../../results/expectations.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 import { assessViolations, type ViolationAssessment } from '../../checks/diagnose.ts';
 import { analyzeHistory } from '../../judge/analyze.ts';
-import type { RunCheckSettings } from '../../judge/interpretation.ts';
+import { chooseRunModelOrIsolation, type RunCheckSettings } from '../../judge/interpretation.ts';
+import { makeIsolationTask } from '../../judge/isolation/verdict.ts';
+import { recheckTransactions } from '../recheck-transactions.ts';
+import { readHistory } from '../../histories/read.ts';
+import { AnalysisBudget } from '../../judge/analysis-budget.ts';
 
 export function logFault(
   kind: 'kill' | 'partition',
@@ -113,8 +117,6 @@ export async function assessHistory(
     { time: finalReadsNs, type: 'stage', stage: 'final-reads' },
   ]);
   const model = isModulePath(run.model) ? run.model : undefined;
-  const analysis = await analyzeHistory({ name: history, paths: [history], run, model });
-  assert(analysis.type === 'model', 'a run has no verdict');
   const required = {
     target: '',
     workload: '',
@@ -130,7 +132,7 @@ export async function assessHistory(
   }));
   const { verdict, assessment } = await assessViolations(
     { history, cluster },
-    analysis.verdict,
+    await judge(history, run, model),
     { hasWeakReads, weaknesses: weaknesses.map((one) => ({ ...one, note: 'documented' })) },
     () => ({ file: '', today: '', entries: known, others: 0, excuses: false }),
     { model, budgetNs, freeReadNs: 0 },
@@ -145,4 +147,23 @@ export async function assessHistory(
         ? 'valid'
         : 'excused';
   return { ...assessment, verdict, result };
+}
+
+/** Transactions are checked in this thread, which saves a second for each history. */
+async function judge(name: string, run: RunCheckSettings, model?: string): Promise<JudgeVerdict> {
+  const mode = chooseRunModelOrIsolation(run);
+  if (mode.type === 'isolation') {
+    const task = makeIsolationTask(name, run.model, mode);
+    const whole = { windows: [], cutNs: Infinity, lagEndNs: 0 };
+    const { verdict } = await recheckTransactions(
+      task,
+      await readHistory(name),
+      whole,
+      new AnalysisBudget({ isMemoryShared: true }),
+    );
+    return defined(verdict, 'no transaction completed');
+  }
+  const analysis = await analyzeHistory({ name, paths: [name], run, model });
+  assert(analysis.type === 'model', 'a run has no verdict');
+  return analysis.verdict;
 }

@@ -103,7 +103,8 @@ export const lossySystems: Scenario = {
     for (const name of selectTargets(
       Object.keys(LOSSY_SYSTEMS),
     ) as (keyof typeof LOSSY_SYSTEMS)[]) {
-      if (!(await has(name === 'patroni' ? 'docker' : name))) continue;
+      if (!(await has(name === 'patroni' ? 'postgres' : name))) continue;
+      if (name === 'patroni') await gong(['target', 'fetch', name], { id, exit: 0 });
       const line = `hunt --target ${name} --budget ${isShort ? 1 : 5}m --jobs 1 --no-shrink ${LOSSY_SYSTEMS[name]}`;
       try {
         const {
