@@ -12,6 +12,8 @@ export const GO_RAFT_DIR: string = path.join(STORES_DIR, 'goraft');
 export const GO_RAFT_TARGET: string = path.join(GO_RAFT_DIR, 'target.ts');
 export const GO_SHARD_DIR: string = path.join(STORES_DIR, 'goshard');
 export const GO_SHARD_TARGET: string = path.join(GO_SHARD_DIR, 'target.ts');
+export const GO_QUORUM_DIR: string = path.join(STORES_DIR, 'goquorum');
+export const GO_QUORUM_TARGET: string = path.join(GO_QUORUM_DIR, 'target.ts');
 /** The options with which `setpriv` runs a command without privileges. */
 export const AS_NOBODY: readonly string[] = ['--reuid=65534', '--regid=65534', '--clear-groups'];
 /** The Go stores are modules without dependencies, so they need no network and no C compiler. */
@@ -73,6 +75,15 @@ export function buildGoRaftStore(directory: string, id: string): Promise<string>
  */
 export function buildGoShardStore(directory: string, id: string): Promise<string> {
   return buildGoStore(GO_SHARD_DIR, directory, id);
+}
+
+/**
+ * Builds the leaderless Go store in a directory.
+ *
+ * @returns the path of the program, which `GO_QUORUM_TARGET` expects in `GOQUORUM_PROGRAM`
+ */
+export function buildGoQuorumStore(directory: string, id: string): Promise<string> {
+  return buildGoStore(GO_QUORUM_DIR, directory, id);
 }
 
 /**

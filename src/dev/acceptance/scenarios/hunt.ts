@@ -14,8 +14,10 @@ import {
 } from '../gong.ts';
 import { requireExit, requireNoErrors, unexpectedExit } from '../inconclusive.ts';
 import {
+  buildGoQuorumStore,
   buildGoRaftStore,
   buildGoShardStore,
+  GO_QUORUM_TARGET,
   GO_RAFT_TARGET,
   GO_SHARD_TARGET,
   STORES_DIR,
@@ -100,7 +102,7 @@ export const progressSound: Scenario = {
   name: 'progress-sound',
   promise:
     'the progress rules raise no false alarm in hunts of five minutes on etcd, Redis, PostgreSQL ' +
-    'with a standby, both Go stores, and the example service with audits',
+    'with a standby, the Go stores, and the example service with audits',
   needs: ['etcd', 'redis', 'postgres', 'go'],
   nightlyOnly: 'a short hunt adds little to the other runs with faults',
   isLengthy: true,
@@ -110,6 +112,7 @@ export const progressSound: Scenario = {
     const env = {
       GORAFT_PROGRAM: await buildGoRaftStore(directory.path, id),
       GOSHARD_PROGRAM: await buildGoShardStore(directory.path, id),
+      GOQUORUM_PROGRAM: await buildGoQuorumStore(directory.path, id),
     };
     const shop = path.join(ROOT, 'docs/examples/shop');
     const targets: Readonly<Record<string, string>> = {
@@ -119,6 +122,7 @@ export const progressSound: Scenario = {
       postgres: 'postgres --nodes 2',
       'go-raft': GO_RAFT_TARGET,
       'go-shard': GO_SHARD_TARGET,
+      'go-quorum': GO_QUORUM_TARGET,
       shop: `${shop}/target.ts --workload ${shop}/workload.ts --audit`,
     };
     await gong(['target', 'fetch', ETCD], { id, exit: 0 });
@@ -139,7 +143,7 @@ export const progressSound: Scenario = {
 export const huntSound: Scenario = {
   name: 'hunt-sound',
   promise:
-    'hunts of 15 minutes find nothing in the reference node, both Go stores and etcd, and ' +
+    'hunts of 15 minutes find nothing in the reference node, the Go stores and etcd, and ' +
     'at most a tenth of their time is inconclusive',
   nightlyOnly: 'a short hunt adds little to the other runs with faults',
   isLengthy: true,
@@ -147,7 +151,7 @@ export const huntSound: Scenario = {
   async run(context) {
     const { id, isShort, has, limit } = context;
     await using directory = await createTempDirectory();
-    for (const name of selectTargets(['raft', 'go-raft', 'go-shard', 'etcd'])) {
+    for (const name of selectTargets(['raft', 'go-raft', 'go-shard', 'go-quorum', 'etcd'])) {
       const isGo = name.startsWith('go-');
       if (name !== 'raft' && !(await has(isGo ? 'go' : 'etcd'))) continue;
       const env = {
@@ -155,9 +159,17 @@ export const huntSound: Scenario = {
         ...(name === 'go-shard' && {
           GOSHARD_PROGRAM: await buildGoShardStore(directory.path, id),
         }),
+        ...(name === 'go-quorum' && {
+          GOQUORUM_PROGRAM: await buildGoQuorumStore(directory.path, id),
+        }),
       };
       const target =
-        { 'go-raft': GO_RAFT_TARGET, 'go-shard': GO_SHARD_TARGET, etcd: ETCD }[name] ?? name;
+        {
+          'go-raft': GO_RAFT_TARGET,
+          'go-shard': GO_SHARD_TARGET,
+          'go-quorum': GO_QUORUM_TARGET,
+          etcd: ETCD,
+        }[name] ?? name;
       if (target === ETCD) await gong(['target', 'fetch', ETCD], { id, exit: 0 });
       const flags = `--target ${target} --budget ${isShort ? '1m' : '15m'} --no-shrink`;
       const { exit, found, trialLog } = await hunt(flags, path.join(ROOT, 'results'), context, env);

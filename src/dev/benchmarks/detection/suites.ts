@@ -1,12 +1,16 @@
 import path from 'node:path';
 import { DEFECTS } from '../../../raft/defects/index.ts';
 import {
+  buildGoQuorumStore,
   buildGoRaftStore,
   buildGoShardStore,
+  GO_QUORUM_TARGET,
   GO_RAFT_DIR,
   GO_RAFT_TARGET,
   GO_SHARD_TARGET,
 } from '../../acceptance/own-stores.ts';
+import goQuorumBugs from '../../acceptance/testdata/stores/goquorum/bugs.json' with { type: 'json' };
+import goQuorumLateBugs from '../../acceptance/testdata/stores/goquorum/late-bugs.json' with { type: 'json' };
 import goRaftBugs from '../../acceptance/testdata/stores/goraft/bugs.json' with { type: 'json' };
 import goShardBugs from '../../acceptance/testdata/stores/goshard/bugs.json' with { type: 'json' };
 
@@ -53,7 +57,27 @@ function defineGoShardSuite(name: string, isLate: boolean, foundMin: number): De
   };
 }
 
+function defineGoQuorumSuite(
+  name: string,
+  bugs: readonly { readonly name: string }[],
+  foundMin: number,
+): DetectionSuite {
+  return {
+    name,
+    bugs: bugs.map((bug) => bug.name),
+    budget: '90s',
+    seeds: 2,
+    foundMin,
+    build: async (directory, id) => ({ GOQUORUM_PROGRAM: await buildGoQuorumStore(directory, id) }),
+    logsBugs: true,
+    plant: (bug) => ['--target', GO_QUORUM_TARGET, '--set', `bug=${bug}`],
+  };
+}
+
 export const DETECTION_SUITES: readonly DetectionSuite[] = [
+  defineGoQuorumSuite('go-quorum', goQuorumBugs, 5),
+  // Like those of `go-shard-late`, these bugs must not be used to tune the hunt.
+  defineGoQuorumSuite('go-quorum-late', goQuorumLateBugs, 3),
   defineGoShardSuite('go-shard', false, 6),
   // These bugs test the hunt on unseen faults, so they must not be used to tune it.
   defineGoShardSuite('go-shard-late', true, 4),

@@ -1,0 +1,3 @@
+module goquorum
+
+go 1.19
