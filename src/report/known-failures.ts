@@ -75,6 +75,8 @@ export function describeExpectationOutcome(entry: KnownViolationResult, file: st
   const what = describeKnownFailure(expectation);
   const { expires } = expectation;
   const keyCount = plural(keys, 'key');
+  if (entry.isExceeded === true)
+    return `some violations lie outside the windows of this entry: ${what}`;
   switch (outcome) {
     case 'seen':
       return `known until ${expires}: ${what} (${keyCount})`;

@@ -34,6 +34,8 @@ export interface KnownViolationResult {
   readonly expectation: KnownViolationEntry;
   readonly outcome: KnownViolationStatus;
   readonly isExpired: boolean;
+  /** Present if violations of the entry's kinds lie outside its windows. */
+  readonly isExceeded?: true;
   /** The number of invalid keys on which the entry covers a violation. */
   readonly keys: number;
 }

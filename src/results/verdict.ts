@@ -131,6 +131,8 @@ export interface NonLinearizableKeyReport {
   readonly counterexample: ReportedCounterexample | null;
   /** The evidence is from the history in which the windows of a documented loss are weakened. */
   readonly isBeyondLoss?: true;
+  /** A declared loss explains this key, but not the whole history. */
+  readonly isWithinLoss?: true;
   /** A proof by counting. Present only if there is no small counterexample. */
   readonly writeShortage?: ReportedWriteShortage;
   /** The stalest reads in descending order, at most `LISTED_STALE_READS_MAX`. */
@@ -248,7 +250,7 @@ export function failuresInOrder({
   failures,
   stale,
 }: Pick<JudgeVerdict, 'failures' | 'stale'>): readonly NonLinearizableKeyReport[] {
-  if (failures[0]?.isBeyondLoss === true) return failures;
+  if (failures.some((one) => one.isBeyondLoss ?? one.isWithinLoss)) return failures;
   return [
     ...failures.filter((failure) => isStaleReadOnFailedKey(failure, stale.worst)),
     ...failures.filter((failure) => !isStaleReadOnFailedKey(failure, stale.worst)),
@@ -284,6 +286,7 @@ export function findViolatingOperations(verdict: JudgeVerdict): readonly Violati
     const operation = stale?.read ?? failure.couldNotPlace;
     const { sentence, duringFaults: faults } = stale ?? failure;
     const node = operation.servedBy ?? operation.node;
-    return { key: failure.key, operation, node, faults, sentence };
+    const prefix = failure.isWithinLoss === true ? 'explained by the declared loss: ' : '';
+    return { key: failure.key, operation, node, faults, sentence: prefix + sentence };
   });
 }

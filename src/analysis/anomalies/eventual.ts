@@ -40,7 +40,7 @@ export function listEventualViolations(
       explanation: sentence,
       ...(diagnosis === 'lease-timing' && {
         ...conditions.findTiming([{ invokeTime: fromNs, returnTime: toNs }]),
-        isUnrelatedToLoss: true,
+        isUnrelatedToLoss: kind !== 'two-holders',
       }),
       lostAfterNs: anomaly.lastBeforeLoss?.invokeTime,
       ...(diagnosis === 'broken-invariant' && { invariant: name }),

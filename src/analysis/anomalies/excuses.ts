@@ -103,16 +103,13 @@ export function isInScope(
   return failure ? failure.couldNotPlace.f === f : violation.key === null && violation.f === f;
 }
 
-/** After a lost removal or acquisition, a store delivers the element or grants the lock again. */
-export function isRedelivery({ kind, f }: ViolationGroup): boolean {
-  return (kind === 'duplicate' || kind === 'two-holders') && (f === 'dequeue' || f === 'acquire');
-}
-
 /** Beside `lost-write`, these kinds name the consequences of the loss. */
 const KINDS_OF_LOSS: ReadonlySet<AnomalyKind> = new Set([
   'lost-write',
   'lost-update',
   'dirty-read',
+  'duplicate',
+  'two-holders',
   'stale-or-lost',
   'other',
 ]);
@@ -128,7 +125,7 @@ export function coversByKind(
   if (!allowsLoss(excuse) || (faults ?? needs) === undefined) return true;
   if (allows === undefined) return (violation.suspectedKind ?? violation.kind) !== 'lost-write';
   const others = allows.filter((kind) => !KINDS_OF_LOSS.has(kind));
-  return !isRedelivery(violation) && allowsAnomalyKind(others, violation);
+  return allowsAnomalyKind(others, violation);
 }
 
 /** Whether the excuse names the kind, and its events occurred at a time that can explain the violation. */

@@ -1,6 +1,6 @@
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import type { RunEvidence } from '../anomalies/classify.ts';
-import { type Excuse, isRedelivery, wasFaultInjected } from '../anomalies/excuses.ts';
+import { type Excuse, wasFaultInjected } from '../anomalies/excuses.ts';
 import type { ViolationGroup } from '../anomalies/violation.ts';
 
 /** Whether the violation may follow from the loss. Any other violation is judged on the recorded history. */
@@ -16,8 +16,7 @@ export function mayFollowFromLoss(
   if (kind === 'value-never-written' || kind === 'failed-write-visible') return false;
   if (model === 'unique-ids' && violation.invariant === undefined)
     return declares('duplicate') || declares('other');
-  if (kind === 'duplicate' || kind === 'two-holders')
-    return declares(kind) && isRedelivery(violation);
+  if (kind === 'duplicate' || kind === 'two-holders') return declares(kind);
   return kind !== 'stale-read' || mayHaveTwoPrimaries(loss, run);
 }
 

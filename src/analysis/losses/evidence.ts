@@ -28,6 +28,23 @@ export function preferEvidence(
   };
 }
 
+/** In a run that fails, the keys that show only the declared loss come last. */
+export function markExplainedKeys(
+  verdict: JudgeVerdict,
+  violations: readonly ViolationGroup[],
+  failing: readonly ViolationGroup[],
+): JudgeVerdict {
+  const keys = new Set(violations.filter(({ explainedBy }) => explainedBy).map(({ key }) => key));
+  for (const { key } of failing) keys.delete(key);
+  const explained = verdict.failures
+    .filter(({ key }) => keys.has(key))
+    .map((one) => ({ ...one, isWithinLoss: true as const }));
+  return {
+    ...verdict,
+    failures: [...verdict.failures.filter(({ key }) => !keys.has(key)), ...explained],
+  };
+}
+
 function preferAnomalies<T extends { readonly anomalies: readonly { readonly name: string }[] }>(
   recorded: T,
   weakened: T | undefined,
@@ -42,7 +59,7 @@ export function toLateViolation(
   run: RunEvidence,
 ): ViolationGroup {
   const { description, line, invokeTime } = operation;
-  const explanation = `${description} (line ${line}) has no legal order in which each operation of a loss window takes effect before that window ends, or never`;
+  const explanation = `${description} (line ${line}) cannot be linearized, whichever operations are lost in the windows`;
   const texts = { summary: explanation, explanation, facts: [], furtherFacts: [] };
   const example = () => ({ ...texts, key, operations: [operation], line, faults: [] });
   const tally = { name: 'undiagnosed', count: 1, rank: -line, example } as const;

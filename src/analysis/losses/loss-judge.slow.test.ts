@@ -97,7 +97,7 @@ describe.each(Object.entries(FAMILIES))('%s', (name, family) => {
   test('a window without a start hides no bug that shows before its event or after its end', async () => {
     const source = { weaknesses: [UNBOUNDED] };
     expect([await judge(source), await judge(source, 25)]).toEqual(['excused', 'rejected']);
-    if (!name.startsWith('eventual')) expect(await judge(source, 3)).toBe('rejected');
+    expect(await judge(source, 3)).toBe(name.startsWith('eventual') ? 'excused' : 'rejected');
   });
 
   test('a loss without its fault is a violation', async () => {
@@ -149,11 +149,24 @@ test.each([
   expect((await assess(model, text)).result).toBe('rejected');
 });
 
+test('a declared duplicate is limited to the window of its own declaration', async () => {
+  const weaknesses = [{ ...LOSS, allows: ['lost-write', 'duplicate'] }, UNBOUNDED] as const;
+  const judge = async (model: string, text: string) =>
+    (await assess(model, text, { weaknesses })).result;
+  expect(await judge('append-list', '20 append 1; 21 read null [1,1]')).toBe('rejected');
+  const text = '1 enqueue 1; 2 enqueue 2; SECOND dequeue null 1; 20 dequeue null 1; 41 dequeue';
+  expect(await judge('queue', text.replace('SECOND', '3'))).toBe('rejected');
+  expect(await judge('queue', text.replace('SECOND', '11.5'))).toBe('excused');
+});
+
 test('a transaction is lost whole or not at all', async () => {
   const text = (y: string) =>
     `11.5 txn [["w","x",1],["w","y",1]]; 11.6 txn [["w","z",1]]; 20 txn [["r","x",null]] [["r","x",1]]; 21 txn [["r","y",null],["r","z",null]] [["r","y",${y}],["r","z",null]]`;
   const judge = async (y: string) => {
-    const events = parseHistory(text(y)).map(({ key: _, ...event }) => event);
+    const events = parseHistory(text(y)).map((event) => {
+      const { key: _, ...rest } = event;
+      return rest;
+    });
     return (
       await assessHistory({ model: 'rw-transactions', ...STRICT }, events, { weaknesses: [LOSS] })
     ).result;

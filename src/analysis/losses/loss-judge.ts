@@ -9,6 +9,7 @@ import {
   type Excuse,
   type ExpectedViolationContext,
   isInScope,
+  toExcuse,
   wasFaultInjected,
 } from '../anomalies/excuses.ts';
 import type { ViolationGroup } from '../anomalies/violation.ts';
@@ -18,7 +19,7 @@ import { type LoadedHistory, readHistory } from '../histories/read.ts';
 import { AnalysisBudget, ReadAbortedError } from '../judge/analysis-budget.ts';
 import { makeInterval, mergeIntervals } from '../statistics/time-interval.ts';
 import { mayFollowFromLoss } from './consequences.ts';
-import { preferEvidence, toLateViolation } from './evidence.ts';
+import { markExplainedKeys, preferEvidence, toLateViolation } from './evidence.ts';
 import { recheckRun } from './recheck-run.ts';
 import { BUDGET_ENDED, isSameScope, type RecheckRequest, type Scope } from './recheck.ts';
 import { findWindow, listWeakenings, type LossWindow } from './weakening.ts';
@@ -42,6 +43,7 @@ export class LossJudge {
   readonly #recorded: JudgedViolations;
   readonly #allowance: AnalysisBudget;
   readonly #windows: ReadonlyMap<Excuse, readonly LossWindow[]>;
+  readonly #usedWindows = new Set<LossWindow>();
   #history: LoadedHistory | undefined;
   #verdict: JudgeVerdict;
   #undecided: string | undefined;
@@ -70,6 +72,13 @@ export class LossJudge {
     let violations: readonly ViolationGroup[] = settled;
     for (const suspects of byLosses.values())
       violations = violations.concat(await this.#explain(suspects, violations));
+    const failing = this.#listUnexcused(violations);
+    if (failing.length > 0) {
+      if (this.#undecided === undefined)
+        this.#verdict = markExplainedKeys(this.#verdict, violations, failing);
+      // A proven violation decides the run.
+      this.#undecided = undefined;
+    }
     return { verdict: this.#verdict, violations, losses: this.#summarize() };
   }
 
@@ -84,6 +93,10 @@ export class LossJudge {
     );
   }
 
+  #listUnexcused(violations: readonly ViolationGroup[]): readonly ViolationGroup[] {
+    return violations.filter((one) => !one.explainedBy && !this.#findCover(one));
+  }
+
   #findCover(violation: ViolationGroup): Excuse | undefined {
     return this.#excuses.find((one) => coversByKind(one, violation, this.#context));
   }
@@ -92,13 +105,13 @@ export class LossJudge {
   async #explain(
     suspects: readonly ViolationGroup[],
     settled: readonly ViolationGroup[],
+    earlier: Iterable<Excuse> = [],
   ): Promise<readonly ViolationGroup[]> {
-    const needed = new Set(suspects.slice(0, 1).flatMap((one) => this.#listCauses(one)));
-    // Another loss on the same keys is no reason to reject these violations.
-    for (const [loss, { length }] of this.#windows)
-      if (length > 0 && suspects.every((one) => isInScope(loss, one, this.#context)))
-        needed.add(loss);
-    const windows = [...needed].flatMap((loss) => this.#windows.get(loss) ?? []);
+    const causes = new Set([...earlier, ...suspects.flatMap((one) => this.#listCauses(one))]);
+    const needed = new Set(causes);
+    const windows = [...causes].flatMap((loss) => this.#windows.get(loss) ?? []);
+    for (const window of windows) this.#usedWindows.add(window);
+    const deferred: ViolationGroup[] = [];
     const ofModel = this.#recorded.violations.filter(({ invariant }) => invariant === undefined);
     const namedKeys = new Set(ofModel.map(({ key }) => key));
     const isSame = (scope: Scope, one: Scope): boolean => isSameScope(scope, one, namedKeys);
@@ -116,16 +129,23 @@ export class LossJudge {
         if (one.key !== null && !scopes.some((scope) => isSame(scope, one))) return false;
         const cover = this.#findCover(one);
         if (cover !== undefined) needed.add(cover);
-        return cover === undefined;
+        // A loss that cannot cause the suspects may still explain another violation on their keys.
+        const hasOtherCause = this.#listCauses(one).some((loss) => !causes.has(loss));
+        if (hasOtherCause) deferred.push(one);
+        return cover === undefined && !hasOtherCause;
       });
       if (verdict !== undefined && found.length > 0)
         this.#verdict = preferEvidence(this.#verdict, verdict, found);
       open = open.filter((scope) => !found.some((one) => isSame(scope, one)));
       remaining = remaining.concat(found);
     }
+    for (const one of deferred.length > 0 ? await this.#explain(deferred, settled, causes) : []) {
+      if (one.explainedBy === undefined) remaining = remaining.concat(one);
+      for (const declaration of one.explainedBy ?? []) needed.add(toExcuse(declaration));
+    }
     if (open.some(({ isUnclassified }) => isUnclassified === true))
       this.#undecided ??= BUDGET_ENDED;
-    const failing = settled.filter((one) => !one.explainedBy && !this.#findCover(one));
+    const failing = this.#listUnexcused(settled);
     const explainedBy = Array.from(needed, ({ declaration }) => declaration);
     const endNs = Math.max(...windows.map((one) => one.endNs));
     return [
@@ -186,7 +206,7 @@ export class LossJudge {
   }
 
   #summarize(): LossCheck {
-    const windows = [...this.#windows.values()].flat();
+    const windows = [...this.#usedWindows];
     let [completed, inside] = [0, 0];
     const { columns = columnsOf([]) } = this.#history ?? {};
     for (let row = 0, cursor = new Cursor(columns); row < columns.size; row++) {

@@ -17,6 +17,7 @@ import { FileErrorWithPosition, parseJsonWithPositions } from '../../results/jso
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { findWindowProblem } from '../../contracts/anomaly.ts';
+import type { ViolationGroup } from '../../analysis/anomalies/violation.ts';
 
 export interface KnownViolationsFile {
   readonly file: string;
@@ -245,7 +246,11 @@ export function excuseKnownViolations(
     // No history is weakened for an expired entry.
     const covers = isExpired ? mayCover : coversByKind;
     const covered = violations.filter(
-      (one) => one.explainedBy?.includes(expectation) === true || covers(excuse, one, context),
+      (one) => isExplainedByEntry(one, expectation) || covers(excuse, one, context),
+    );
+    const isExceeded = violations.some(
+      (one) =>
+        !isExplainedByEntry(one) && !covers(excuse, one, context) && mayCover(excuse, one, context),
     );
     const keys = new Set(covered.map(({ key }) => key)).size;
     const seen = isExpired ? 'expired' : 'seen';
@@ -253,6 +258,7 @@ export function excuseKnownViolations(
       expectation,
       outcome: keys > 0 ? seen : isComplete ? 'not-seen' : 'undecided',
       isExpired,
+      ...(isExceeded && { isExceeded }),
       keys,
     };
   });
@@ -271,6 +277,12 @@ export function excuseKnownViolations(
     excuses: isClassified && unknown.length === 0,
     excusedKeys: failedKeys.filter((key) => !unexcusedKeys.has(key)),
   };
+}
+
+/** Whether the weakened history has passed with entries alone, including this one. */
+function isExplainedByEntry({ explainedBy }: ViolationGroup, entry?: KnownViolationEntry): boolean {
+  if (explainedBy?.every((one) => toExcuse(one).source === 'expectation') !== true) return false;
+  return entry === undefined || explainedBy.includes(entry);
 }
 
 /** Returns the UTC date, such as `2026-12-31`. */

@@ -57,6 +57,7 @@ import { canDamage } from '../../clusters/damage.ts';
 import { makeClockNemesis } from '../../../nemesis/clock.ts';
 import { nameNodes } from '../../clusters/launch-request.ts';
 import { allowReplicaReads, parseReplicasBehind } from './replicas.ts';
+import { formatDuration } from '../../lib/duration.ts';
 
 type PlantedBug = Defect | ClientBug | IsolationBugDefinition;
 
@@ -338,7 +339,7 @@ export function describeDocumentedAnomalies(
   const { weaknesses } = documentedAnomalies(promise, workload);
   const isMeasured = selectModel(workload, promise) !== workload.model;
   const descriptions = weaknesses.map((weakness) => {
-    const { allows, note, faults } = weakness;
+    const { allows, note, faults, windowNs } = weakness;
     const article = weakness.needs === 'eviction' ? 'an' : 'a';
     const condition =
       weakness.needs === undefined ? '' : ` across ${article} ${weakness.needs.replace('-', ' ')}`;
@@ -346,7 +347,8 @@ export function describeDocumentedAnomalies(
       weakness.needsOldLeader === true
         ? ' across a leader change, except after the leader was killed'
         : condition;
-    const allowed = `that allows only ${allows.join(', ')}${exception}`;
+    const window = windowNs === undefined ? '' : `, for the last ${formatDuration(windowNs)}`;
+    const allowed = `that allows only ${allows.join(', ')}${exception}${window}`;
     if (promise.weaknesses?.includes(weakness) === true) {
       const noun = faults?.every(isFaultEffect) === true ? 'fault effect' : 'fault';
       const scope = faults === undefined ? '' : ` with the ${noun} ${faults.join(' or ')}`;

@@ -76,6 +76,7 @@ function listFailedKeys(verdict: JudgeVerdict, run: RunResults): readonly SuiteR
       const known = `known until ${excuse.expires}: ${excuse.reason}; ${sentence}`;
       return { status: 'excused', name, sentence: known };
     }
+    if (failure?.isWithinLoss === true) return { status: 'excused', name, sentence };
     const facts = [
       `operation: ${operation.description}, line ${operation.line} of history.jsonl`,
       `node: ${node ?? 'unknown'}`,

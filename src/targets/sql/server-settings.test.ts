@@ -129,9 +129,14 @@ test.each([
   ['on', undefined],
   ['off', 'lost-write'],
 ])('PostgreSQL with synchronous_commit=%s has the weakness %s', async (value, kind) => {
-  stubPostgres({ 'SHOW fsync': 'on', 'SHOW synchronous_commit': value });
+  stubPostgres({
+    'SHOW fsync': 'on',
+    'SHOW synchronous_commit': value,
+    'SHOW wal_writer_delay': '2s',
+  });
   const { weaknesses } = await readPromise(makePostgresTarget(), {});
   expect(weaknesses?.[0]?.allows[0]).toBe(kind);
+  expect(weaknesses?.[0]?.windowNs).toBe(kind && 9e9);
 });
 
 test.each([

@@ -26,7 +26,8 @@ export function summarizeDiagnoses(
       tally,
     })),
   );
-  return [...Map.groupBy(all, titleOf)]
+  return [...Map.groupBy(all, (one) => one.isExcused).values()]
+    .flatMap((some) => [...Map.groupBy(some, titleOf)])
     .flatMap(([title, members]) => buildDiagnosis(title, members) ?? [])
     .toSorted((a, b) => rankOf(a) - rankOf(b) || totalOf(b) - totalOf(a));
 }
@@ -47,10 +48,7 @@ function buildDiagnosis(title: string, members: readonly ClassifiedTally[]): Dia
     return tally === undefined ? [] : { kind, tally };
   });
   const lost = byKind.find(({ kind }) => kind === 'lost-write')?.tally;
-  // The example is a violation that fails the run, if there is one, and a lost write if possible.
-  const failing = members.filter(({ isExcused }) => !isExcused);
-  const candidates = failing.length > 0 ? failing : members;
-  const chosen = merge(candidates.filter(({ kind }) => kind === 'lost-write')) ?? merge(candidates);
+  const chosen = lost ?? merge(members);
   if (chosen === undefined) return undefined;
   const { name } = chosen;
   const example = chosen.example();
@@ -62,7 +60,7 @@ function buildDiagnosis(title: string, members: readonly ClassifiedTally[]): Dia
     name,
     title,
     counts: byKind.map(({ kind, tally }) => ({ kind, count: tally.count })),
-    isExcused: failing.length === 0,
+    isExcused: members.every(({ isExcused }) => isExcused),
     ...example,
     summary: [example.summary, ...interval].join('; '),
     facts: [...example.facts, ...interval],

@@ -61,7 +61,9 @@ async function perform(call) {
   return result;
 }
 
-createServer(async (request, response) => {
+async function respond(request, response) {
   const call = await json(request).catch(() => undefined);
   response.end(JSON.stringify((call && (await perform(call))) ?? {}));
-}).listen(port, '127.0.0.1');
+}
+
+createServer((request, response) => void respond(request, response)).listen(port, '127.0.0.1');

@@ -29,7 +29,7 @@ export const target = {
     const client = new HttpClient(url);
     const { status } = await client
       .request({ method: 'GET', path: '/' }, timeoutNs)
-      .finally(() => client.close());
+      .finally(() => void client.close());
     return status === 200 ? {} : undefined;
   },
   connect(url, { model }) {
