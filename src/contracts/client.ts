@@ -16,7 +16,13 @@ export interface ServedByMetadata {
 
 /** The outcome of an operation. An ambiguous outcome is a regular result, not an exception. */
 export type Completion =
-  | ({ readonly type: 'ok'; readonly value: Json; readonly applied?: boolean } & ServedByMetadata)
+  | ({
+      readonly type: 'ok';
+      readonly value: Json;
+      readonly applied?: boolean;
+      /** True if the client itself went to `servedBy`, so that the request crossed no link. */
+      readonly isRedirected?: boolean;
+    } & ServedByMetadata)
   /** The operation certainly did not happen: it was never sent, or the response says so. */
   | ({
       readonly type: 'fail';

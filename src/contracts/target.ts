@@ -349,14 +349,28 @@ export interface TargetRequestBuilder {
  */
 export interface TargetAdmin {
   /** Returns the membership that a node knows; undefined on timeout. Node errors never reject. */
-  members?(url: string, timeoutNs: number): Promise<MembershipConfig | undefined>;
+  members?(
+    url: string,
+    timeoutNs: number,
+    nodes?: readonly StartedNode[],
+  ): Promise<MembershipConfig | undefined>;
   /**
    * Asks a node to make exactly these nodes the voters. `done` means that the change is complete or
    * that the cluster will complete it; no response means `unknown`.
    */
-  changeMembers?(url: string, voters: readonly NodeId[], timeoutNs: number): Promise<AdminOutcome>;
+  changeMembers?(
+    url: string,
+    voters: readonly NodeId[],
+    timeoutNs: number,
+    nodes?: readonly StartedNode[],
+  ): Promise<AdminOutcome>;
   /** Asks the leader at `url` to transfer leadership. */
-  transferLeadership?(url: string, to: NodeId, timeoutNs: number): Promise<AdminOutcome>;
+  transferLeadership?(
+    url: string,
+    to: NodeId,
+    timeoutNs: number,
+    nodes?: readonly StartedNode[],
+  ): Promise<AdminOutcome>;
 }
 
 export type DamageKind = 'bit-flip' | 'truncate' | 'missing-file' | 'snapshot';
@@ -813,8 +827,14 @@ export interface TargetDefinition<Server extends string = string> {
    * result within `timeoutNs` means that it is not.
    *
    * @param role - the node's role name, if the target has `roles` and Gong started the node
+   * @param nodes - the addresses and data directories of the nodes of `launch` or `container`
    */
-  probe(url: string, timeoutNs: number, role?: string): Promise<NodeStatus | undefined>;
+  probe(
+    url: string,
+    timeoutNs: number,
+    role?: string,
+    nodes?: readonly StartedNode[],
+  ): Promise<NodeStatus | undefined>;
   /**
    * Creates a client of the node at `url`: one connection, one operation at a time. If the returned
    * promise rejects, nothing was sent, so the operation is recorded as `fail`.
@@ -835,6 +855,22 @@ export interface TargetDefinition<Server extends string = string> {
 export interface DriverTargetDefinition extends Partial<Omit<TargetDefinition, 'connect'>> {
   /** The driver. Without `args`, `command` may also contain the arguments. */
   readonly client: Omit<LaunchDefinition, 'restart'>;
+}
+
+/** A target file for a store that speaks the protocol of a built-in target. */
+export interface BuiltInClientTargetDefinition extends Partial<Omit<TargetDefinition, 'connect'>> {
+  readonly client: BuiltInClient;
+  promises(context: PromiseContext): ConsistencyPromise;
+}
+
+export interface BuiltInClient {
+  /** The target whose client and probe the store uses. */
+  readonly builtIn: 'redis' | 'etcd' | 'postgres';
+  /**
+   * The beginnings of further errors that prove that an operation had no effect, as the history
+   * shows them. Such an operation is recorded as `fail` instead of `info`.
+   */
+  readonly definiteErrors?: readonly string[];
 }
 
 /**

@@ -7,6 +7,7 @@ export type { AnomalyKind, Weakness } from '../contracts/anomaly.ts';
 export type { Invocation } from '../contracts/client.ts';
 export type {
   Answer,
+  BuiltInClientTargetDefinition,
   ClientDefinition,
   ConnectOptionsWithSettings as ConnectOptions,
   ConsistencyPromise,

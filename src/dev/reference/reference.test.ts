@@ -50,7 +50,7 @@ test('the reference of target files is current (vitest -u writes it)', async () 
 
 test('the reference of target files has every member that Gong accepts, and cites no internal type', () => {
   const page = formatTargetFilePage();
-  const members = page.slice(0, page.indexOf('## ConnectOptions')).match(/(?<=^- `)\w+/gm);
+  const members = page.slice(0, page.indexOf('## BuiltInClient')).match(/(?<=^- `)\w+/gm);
   expect(new Set(members)).toEqual(new Set(DEFINITION_MEMBER_NAMES));
   expect(page).not.toMatch(/`(?:Target|Workload)[.`]/);
 });

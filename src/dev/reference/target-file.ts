@@ -18,6 +18,10 @@ const SECTIONS: readonly (readonly [type: string, introduction: string, file?: s
     "A target file with a [driver](../guides/drivers.md) has `client` in place of `connect`. Its other members are optional, and default to the driver's handshake.",
   ],
   [
+    'BuiltInClient',
+    'A `BuiltInClientTargetDefinition` has this object as `client`, in place of `connect`, to [use a built-in client](../guides/own-store.md#use-a-built-in-client). Of its other members, only `promises` is required.',
+  ],
+  [
     'ConnectOptionsWithSettings',
     '`connect` receives these options. `gong/target` exports the type as `ConnectOptions`.',
   ],
@@ -68,7 +72,7 @@ const SECTIONS: readonly (readonly [type: string, introduction: string, file?: s
   ['SnapshotTraits', '`snapshots` has these members.'],
   [
     'TargetAdmin',
-    "`admin` has these functions. An `AdminOutcome` is `{ type: 'done' }`, `{ type: 'refused', error }` or `{ type: 'unknown', error }`. A `MembershipConfig` has the list `voters`, and optionally `learners` and `outgoing`, the old voters during a change.",
+    "`admin` has these functions. Their argument `nodes` has the addresses and data directories of all nodes. An `AdminOutcome` is `{ type: 'done' }`, `{ type: 'refused', error }` or `{ type: 'unknown', error }`. A `MembershipConfig` has the list `voters`, and optionally `learners` and `outgoing`, the old voters during a change.",
   ],
 ];
 

@@ -32,6 +32,7 @@ export type TestDependency =
   | 'engines'
   | 'pysyncobj'
   | 'dqlite'
+  | 'ovsdb'
   | 'hashicorp'
   | 'docker'
   | 'compose'
@@ -117,6 +118,10 @@ const DEPENDENCY_PROBES: Readonly<
     spawnSync('sh', ['-c', 'command -v dqlite-demo']).status === 0
       ? undefined
       : 'dqlite is not installed (Debian: go-dqlite)',
+  ovsdb: () =>
+    String(spawnSync('ovsdb-server', ['--version']).stdout).includes(' 3.1.0')
+      ? undefined
+      : 'OVSDB 3.1.0 is not installed (Debian 12: openvswitch-common)',
   hashicorp: () =>
     existsSync(join(DEBIAN_GOPATH, 'src/github.com/hashicorp/raft-boltdb'))
       ? DEPENDENCY_PROBES.go()

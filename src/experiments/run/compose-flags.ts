@@ -120,7 +120,7 @@ export function adaptTargetToUserNodes(target: Target, flag: string, isFile: boo
       `${flag} cannot be used with ${target.name}`,
       "the target's clients depend on how the nodes are configured",
       target.loadClusterAccess === undefined
-        ? 'pass --compose, start the nodes yourself and pass --endpoints, or write a target file'
+        ? 'write a target file, which can use a built-in client (docs/guides/own-store.md); or pass --compose or --endpoints'
         : 'start the cluster yourself and pass --kubeconfig',
     );
   }

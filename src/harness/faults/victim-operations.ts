@@ -208,7 +208,7 @@ function countSentOperation(
   const { servedBy } = completion;
   if (servedBy === undefined) return;
   if (!victims.has(servedBy)) counts.servedElsewhere++;
-  if (isInside && !reaches(node, servedBy)) counts.leaked++;
+  if (isInside && completion.isRedirected !== true && !reaches(node, servedBy)) counts.leaked++;
 }
 
 function wasDelayedByFault(counted: FaultWithCounts, operation: FinishedOperation): boolean {

@@ -1,6 +1,8 @@
 import { ANOMALY_KINDS, WEAKNESS_CONDITIONS } from '../../contracts/anomaly.ts';
 import type { ServerDefinition } from '../../contracts/servers.ts';
 import type {
+  BuiltInClient,
+  BuiltInClientTargetDefinition,
   ConsistencyPromise,
   ContainerDefinition,
   DriverTargetDefinition,
@@ -55,6 +57,10 @@ const TYPE_PREDICATES_BY_NAME = {
   'list of strings, or function': (value) => isFunction(value) || isArgumentList(value),
   'object of strings, or function': (value) => isFunction(value) || isStringRecord(value),
   "'raft'": (value) => value === 'raft',
+  "'redis', 'etcd' or 'postgres'": (value) =>
+    value === 'redis' || value === 'etcd' || value === 'postgres',
+  '{ builtIn } or { command }': isRecord,
+  'list of error prefixes': (value) => Array.isArray(value) && value.every(isNonEmptyString),
   'positive integer': (value) => Number.isInteger(value) && Number(value) > 0,
   'list of fault names': (value) => Array.isArray(value) && value.every(isNonEmptyString),
   '{ always?: settings, sometimes?: settings[] }': (value) => {
@@ -115,7 +121,7 @@ const DEFINITION_PROPERTIES: readonly (readonly [
   ['electionTimeoutNsMax', 'function', true],
   ['probe', 'function', false],
   ['connect', 'function', false],
-  ['client', 'object', true],
+  ['client', '{ builtIn } or { command }', true],
   ['admin', 'object of functions', true],
 ];
 
@@ -141,6 +147,13 @@ const CLIENT_PROPERTIES: Record<
   keyof typeof TYPE_PREDICATES_BY_NAME
 > = { command: 'string', args: 'list of arguments', cwd: 'string', env: 'object of strings' };
 
+const BUILT_IN_CLIENT_PROPERTIES: Record<
+  keyof BuiltInClient,
+  keyof typeof TYPE_PREDICATES_BY_NAME
+> = { builtIn: "'redis', 'etcd' or 'postgres'", definiteErrors: 'list of error prefixes' };
+
+type DefinitionWithClient = DriverTargetDefinition | BuiltInClientTargetDefinition;
+
 const ADMIN_METHOD_NAMES: (keyof TargetAdmin)[] = [
   'members',
   'changeMembers',
@@ -155,7 +168,7 @@ const ADMIN_METHOD_NAMES: (keyof TargetAdmin)[] = [
 export function validateTargetDefinition(
   file: string,
   exported: unknown,
-): TargetDefinition | DriverTargetDefinition {
+): TargetDefinition | DefinitionWithClient {
   if (typeof exported !== 'object' || exported === null) {
     throw usageError({
       code: 'GONG-E143',
@@ -164,12 +177,14 @@ export function validateTargetDefinition(
       fix: `export an object: export const target = { … }; ${SEE_DOCS_HINT}`,
     });
   }
-  const hasDriver = usesDriver(exported);
+  const hasClient = declaresClient(exported);
   const isPlainObject = Object.getPrototypeOf(exported) === Object.prototype;
+  if (!hasClient && isPlainObject && 'client' in exported)
+    throw invalidPropertyError(file, 'client', 'cannot be combined with connect');
   for (const [member, kind, isOptional] of DEFINITION_PROPERTIES) {
     const value: unknown = Reflect.get(exported, member);
-    if (member === 'client' && !hasDriver) continue;
-    if (value === undefined && (isOptional || hasDriver)) continue;
+    if (member === 'client' && !hasClient) continue;
+    if (value === undefined && (isOptional || hasClient)) continue;
     if (value === undefined)
       throw invalidPropertyError(file, member, `is missing (expected type: ${kind})`);
     if (!TYPE_PREDICATES_BY_NAME[kind](value))
@@ -187,11 +202,7 @@ export function validateTargetDefinition(
   if (definition.roles !== undefined) validateRoles(file, definition.roles);
   if (definition.uses !== undefined) validateServers(file, definition);
   if (definition.container !== undefined) validateContainer(file, definition.container);
-  if (hasDriver) validateMembers(file, 'client', exported.client, CLIENT_PROPERTIES);
-  if (hasDriver && exported.client.command === undefined)
-    throw invalidPropertyError(file, 'client.command', 'is missing (expected type: string)');
-  if (!hasDriver && isPlainObject && 'client' in exported)
-    throw invalidPropertyError(file, 'client', 'cannot be combined with connect');
+  if (hasClient) validateClient(file, exported);
   for (const member of ['protocol', 'needsLeader'] as const) {
     if (definition[member] !== undefined && definition.hasLeader !== true)
       throw invalidPropertyError(file, member, 'requires hasLeader: true');
@@ -200,11 +211,31 @@ export function validateTargetDefinition(
 }
 
 /** An instance of a class with `connect` may have a field `client` of its own. */
-export function usesDriver(definition: object): definition is DriverTargetDefinition {
+export function declaresClient(definition: object): definition is DefinitionWithClient {
   return (
     Reflect.get(definition, 'client') !== undefined &&
     Reflect.get(definition, 'connect') === undefined
   );
+}
+
+export function usesBuiltInClient(
+  definition: DefinitionWithClient,
+): definition is BuiltInClientTargetDefinition {
+  return Reflect.get(definition.client, 'builtIn') !== undefined;
+}
+
+function validateClient(file: string, definition: DefinitionWithClient): void {
+  const members = Object.keys({ ...CLIENT_PROPERTIES, ...BUILT_IN_CLIENT_PROPERTIES });
+  rejectUnknownProperty(file, 'client.', definition.client, members);
+  if (usesBuiltInClient(definition)) {
+    validateMembers(file, 'client', definition.client, BUILT_IN_CLIENT_PROPERTIES);
+    if (definition.promises === undefined)
+      throw invalidPropertyError(file, 'promises', 'is missing (expected type: function)');
+    return;
+  }
+  validateMembers(file, 'client', definition.client, CLIENT_PROPERTIES);
+  if (definition.client.command === undefined)
+    throw invalidPropertyError(file, 'client.command', 'is missing (expected type: string)');
 }
 
 function validateMembers(

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import type { Cluster } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type {
   ContainerDefinition,
@@ -8,6 +9,7 @@ import type {
   LaunchSpec,
   PerNode,
   ProbeFailure,
+  StartedNode,
   Target,
   TargetDefinition,
   UserContainerLaunch,
@@ -47,6 +49,14 @@ export class GuardedLauncher {
       .values()
       .find(({ host, clientPort }) => url === `http://${host}:${clientPort}`);
     return request?.roles?.[request.node];
+  }
+
+  /** @param cluster - undefined during the launch, when only local nodes are probed */
+  listStartedNodes(cluster: Pick<Cluster, 'url'> | undefined): readonly StartedNode[] {
+    return Array.from(this.#requests.values(), (request) => ({
+      ...request,
+      url: cluster?.url(request.node) ?? `http://${request.host}:${request.clientPort}`,
+    }));
   }
 
   buildTargetMembers(): StartMembers {

@@ -1,4 +1,9 @@
-import type { NodeStatus, ProbeFailure, TargetDefinition } from '../../contracts/target.ts';
+import type {
+  NodeStatus,
+  ProbeFailure,
+  StartedNode,
+  TargetDefinition,
+} from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { responseListener } from '../http/request-context.ts';
 import { isRecord } from '../responses.ts';
@@ -27,8 +32,14 @@ export async function probeNodeStatus(
   {
     url,
     role,
+    nodes,
     isStrict,
-  }: { readonly url: string; readonly role: string | undefined; readonly isStrict: boolean },
+  }: {
+    readonly url: string;
+    readonly role: string | undefined;
+    readonly nodes: readonly StartedNode[];
+    readonly isStrict: boolean;
+  },
   timeoutNs: number,
 ): Promise<NodeStatus | ProbeFailure | undefined> {
   code.rethrowUncaughtError();
@@ -43,7 +54,7 @@ export async function probeNodeStatus(
       },
       () =>
         code.runWithTimeout(timeoutNs / MILLISECOND + TIMEOUT_GRACE_MS, () =>
-          definition.probe?.(url, timeoutNs, role),
+          definition.probe?.(url, timeoutNs, role, nodes),
         ),
     );
     result = validateStatus(status, definition.hasLeader === true, role);

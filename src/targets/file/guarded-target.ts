@@ -1,7 +1,8 @@
-import type { AdminOutcome, MembershipConfig } from '../../contracts/cluster.ts';
+import type { AdminOutcome, Cluster, MembershipConfig } from '../../contracts/cluster.ts';
 import type {
   ConsistencyPromise,
   PromiseContext,
+  StartedNode,
   Target,
   TargetDefinition,
   TargetAdmin,
@@ -59,6 +60,8 @@ export function wrapWithContractChecks(
     startNsMax,
   } = definition;
   let runSettings: UnparsedSettingValues = {};
+  let runCluster: Cluster | undefined;
+  const listNodes = (): readonly StartedNode[] => launcher.listStartedNodes(runCluster);
   return {
     name: definition.name ?? setup.name,
     readModes: [...(definition.readModes ?? ['default'])],
@@ -90,12 +93,13 @@ export function wrapWithContractChecks(
     probe: (url, timeoutNs, isStrict = false) =>
       probeNodeStatus(
         file,
-        { url: revealUrl(url), role: launcher.roleAt(url), isStrict },
+        { url: revealUrl(url), role: launcher.roleAt(url), nodes: listNodes(), isStrict },
         timeoutNs,
       ),
-    attach({ settings, priorValue = null }) {
+    attach({ cluster, settings, priorValue = null }) {
       written.recordPriorValue(priorValue);
       runSettings = settings;
+      runCluster = cluster;
       return { [Symbol.asyncDispose]: async () => {} };
     },
     connect(url, options, nodeUrls) {
@@ -118,7 +122,7 @@ export function wrapWithContractChecks(
     },
     ...(definition.admin === undefined
       ? {}
-      : { admin: wrapAdminCatchingErrors(definition.admin, code) }),
+      : { admin: wrapAdminCatchingErrors(definition.admin, code, listNodes) }),
   };
 }
 
@@ -202,19 +206,27 @@ function readElectionTimeout(
 }
 
 /** Wraps a target file's admin operations, so that any misbehaviour becomes an unknown outcome. */
-export function wrapAdminCatchingErrors(admin: TargetAdmin, code: UserCodeBoundary): TargetAdmin {
+export function wrapAdminCatchingErrors(
+  admin: TargetAdmin,
+  code: UserCodeBoundary,
+  listNodes: () => readonly StartedNode[] = () => [],
+): TargetAdmin {
   const within = <T>(timeoutNs: number, act: () => T | Promise<T>): Promise<T> =>
     code.runWithTimeout(timeoutNs / MILLISECOND + TIMEOUT_GRACE_MS, act);
   const guarded: Required<TargetAdmin> = {
     members: (url, timeoutNs) =>
-      within(timeoutNs, () => admin.members?.(url, timeoutNs)).then(
+      within(timeoutNs, () => admin.members?.(url, timeoutNs, listNodes())).then(
         parseClusterMembers,
         () => undefined,
       ),
     changeMembers: (url, voters, timeoutNs) =>
-      toAdminOutcome(within(timeoutNs, () => admin.changeMembers?.(url, [...voters], timeoutNs))),
+      toAdminOutcome(
+        within(timeoutNs, () => admin.changeMembers?.(url, [...voters], timeoutNs, listNodes())),
+      ),
     transferLeadership: (url, to, timeoutNs) =>
-      toAdminOutcome(within(timeoutNs, () => admin.transferLeadership?.(url, to, timeoutNs))),
+      toAdminOutcome(
+        within(timeoutNs, () => admin.transferLeadership?.(url, to, timeoutNs, listNodes())),
+      ),
   };
   const entries = Object.entries(guarded);
   return Object.fromEntries(entries.filter(([name]) => Reflect.get(admin, name) !== undefined));

@@ -2,7 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import type { LaunchRequest } from '../../contracts/target.ts';
 import { nodeId } from '../../contracts/names.ts';
+import { startScriptedRawServer } from '../testing/raw-server.ts';
 import { isTargetFileSpecifier, loadTargetFile } from './load.ts';
 
 /** Writes a target file outside the project and loads it. */
@@ -215,4 +217,91 @@ test('an exception or invalid result from a target function causes an error that
   expect(() => plain.target.resolveSettings({ x: '1' })).toThrow(
     usageError('GONG-E148', 'no settings'),
   );
+});
+
+async function loadWithClient(client: string, change: Readonly<Record<string, string>> = {}) {
+  const members = literal({ functions: '', probe: '', connect: '', client, ...change });
+  return (await load(`export const target = { ${members} };`)).target;
+}
+
+test.each([
+  [`'redis'`, {}, 'expected: { builtIn } or { command }'],
+  [`{ builtin: 'redis' }`, {}, 'client.builtin is not a known member'],
+  [`{ builtIn: 'mongo' }`, {}, "expected: 'redis', 'etcd' or 'postgres'"],
+  [`{ builtIn: 'redis', command: 'x' }`, {}, 'client.command is not a known member'],
+  [`{ builtIn: 'redis', definiteErrors: [''] }`, {}, 'client.definiteErrors has the wrong type'],
+  [`{ builtIn: 'redis' }`, { promises: '' }, 'promises is missing'],
+  [`{ builtIn: 'redis' }`, { connect: MEMBERS.connect }, 'cannot be combined with connect'],
+  [`{ builtIn: 'redis' }`, { functions: `['txn']` }, 'functions lists txn'],
+  [`{ builtIn: 'etcd' }`, { readModes: `['lease']` }, 'readModes lists lease'],
+  [`{ builtIn: 'postgres' }`, { hasLeader: 'true' }, 'hasLeader requires a probe'],
+  [`{ builtIn: 'etcd' }`, { hasLeader: 'true', protocol: `'raft'` }, 'protocol requires a probe'],
+])('the client %s with %j is refused', async (client, change, message) => {
+  await expect(loadWithClient(client, change)).rejects.toThrow(message);
+});
+
+test.each(['redis', 'etcd', 'postgres'])(
+  'the %s client brings no weakness, weak read mode or fault',
+  async (name) => {
+    const target = await loadWithClient(`{ builtIn: '${name}' }`);
+    const [readMode = '', ...others] = target.readModes;
+    const promise = target.promises({ readMode, settings: target.resolveSettings({}), nodes: 3 });
+    expect(promise).toMatchObject({
+      consistency: 'linearizable',
+      models: expect.arrayContaining(['cas-register']),
+    });
+    expect([others, promise.weaknesses, target.faults, target.admin]).toEqual([
+      [],
+      undefined,
+      undefined,
+      undefined,
+    ]);
+  },
+);
+
+test("--set overrides the file's defaults for a built-in client, and selects the promised isolation", async () => {
+  const target = await loadWithClient(`{ builtIn: 'postgres' }`, {
+    resolveSettings: `(given) => ({ ...given, 'postgres.user': 'a', 'postgres.database': 'a' })`,
+  });
+  const given = { size: '1', 'postgres.user': 'b', 'postgres.isolation': 'read-committed' };
+  const settings = target.resolveSettings(given);
+  expect(settings).toEqual({ ...given, 'postgres.database': 'a', 'postgres.tls': 'false' });
+  expect(target.promises({ readMode: 'default', settings }).isolation).toBe('read-committed');
+});
+
+test('only an error that starts with a declared text is a definite failure', async () => {
+  await using server = await startScriptedRawServer(['-NOLEADER yet\r\n', '-TIMEOUT NOLEADER\r\n']);
+  const target = await loadWithClient(`{ builtIn: 'redis', definiteErrors: ['NOLEADER'] }`);
+  await using client = target.connect(server.url, {
+    readMode: 'any',
+    model: 'register',
+    inSessions: false,
+  });
+  for (const type of ['fail', 'info', 'info'])
+    expect(await client.invoke({ f: 'write', key: 'k', value: 1 }, 60e9)).toMatchObject({ type });
+});
+
+test.each([
+  ['-ERR unknown command', {}],
+  ['+cluster_state:fail', { failure: 'the node reports cluster_state:fail' }],
+])('the probe of the Redis client reads %s as %j', async (reply, status) => {
+  await using server = await startScriptedRawServer(['+PONG\r\n', `${reply}\r\n`]);
+  const target = await loadWithClient(`{ builtIn: 'redis' }`);
+  expect(await target.probe(server.url, 60e9)).toEqual(status);
+});
+
+test('probe and admin receive the started nodes', async () => {
+  const target = await loadWithClient(`{ builtIn: 'redis' }`, {
+    launch: `() => ({ command: 'true' })`,
+    probe: `async (url, _, __, nodes) => ({ id: nodes.find((one) => one.url === url).dataDir })`,
+    admin: `{ members: async (_, __, nodes) => ({ voters: nodes.map((one) => one.node) }) }`,
+  });
+  target.launch?.({
+    node: 'n1',
+    host: '127.0.0.1',
+    clientPort: 1,
+    dataDir: '/n1',
+  } as LaunchRequest);
+  expect(await target.probe('http://127.0.0.1:1', 60e9)).toMatchObject({ id: '/n1' });
+  expect(await target.admin?.members?.('', 60e9)).toMatchObject({ voters: ['n1'] });
 });

@@ -6,7 +6,8 @@ import { UserError } from '../../lib/user-error.ts';
 import { isModulePath } from '../../lib/module-path.ts';
 import { type LoadedModule, loadModule } from '../../lib/modules/load-module.ts';
 import { isRecord } from '../responses.ts';
-import { usesDriver, validateTargetDefinition } from './definition.ts';
+import { addBuiltInClient } from './built-in-client.ts';
+import { declaresClient, usesBuiltInClient, validateTargetDefinition } from './definition.ts';
 import { formatError } from './error-text.ts';
 import { GuardedLauncher } from './guarded-launch.ts';
 import { wrapWithContractChecks } from './guarded-target.ts';
@@ -33,7 +34,7 @@ export interface LoadedTarget {
   readonly code: UserCodeBoundary;
   /** The file's member `uses`. */
   readonly uses: Readonly<Record<string, ServerDefinition>>;
-  /** For a file with `client`: the driver, and the members that the file itself declares. */
+  /** For a file with a driver: the driver, and the members that the file itself declares. */
   readonly driver?: { readonly spec: LaunchSpec; readonly declared: Partial<Target> };
 }
 
@@ -60,7 +61,9 @@ export async function loadTargetFile(
   const name = path.basename(specifier).replace(/\.[a-z]+$/i, '');
   const target = wrapWithContractChecks(definition, { code, name });
   const { uses = {} } = definition;
-  if (!usesDriver(definition)) return { target, code, uses };
+  if (!declaresClient(definition)) return { target, code, uses };
+  if (usesBuiltInClient(definition))
+    return { target: addBuiltInClient(specifier, definition, target), code, uses };
   const spec = new GuardedLauncher(definition, code).readDriverSpec(definition.client);
   const members = Object.entries(target).filter(
     ([member]) => !DESCRIBED_MEMBERS.has(member) || Reflect.get(definition, member) !== undefined,

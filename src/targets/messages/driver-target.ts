@@ -61,6 +61,8 @@ export async function loadDriverTarget(
       return nodes.probe === undefined ? probeByDriver(...args) : nodes.probe(...args);
     },
     attach(context) {
+      // The probe of a target file needs the cluster. The replaced clients open nothing.
+      nodes.attach?.(context);
       written.recordPriorValue(context.priorValue ?? null);
       mkdirSync(context.logDir, { recursive: true });
       const pool = new DriverPool({ ...request, ...context, concurrency });

@@ -5,7 +5,8 @@ import { toStoreCall } from '../../raft/client/calls.ts';
 import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/session-client.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
 import { toRedisCommand, SUPPORTED_MODELS } from './commands.ts';
-import { Connection, type RequestResult, makeRemainingTimeGetter } from './connection.ts';
+import { type Connection, type RequestResult, makeRemainingTimeGetter } from './connection.ts';
+import { matchRedirect, RedirectFollower, type RedirectTargets } from './redirects.ts';
 import { isErrorReply } from './reply.ts';
 
 const UNSUPPORTED_OP_ERROR_CONTEXT = {
@@ -19,8 +20,9 @@ export function connectTo(
   url: string,
   { readMode, model }: ConnectOptions,
   wait: number = 0,
+  targets: RedirectTargets = { urls: undefined, names: new Map() },
 ): Client {
-  const connection = new Connection(url);
+  const servers = new RedirectFollower(url, targets);
   return {
     async invoke(invocation, deadlineNs) {
       const call = SUPPORTED_MODELS.includes(model) ? toStoreCall(model, invocation) : undefined;
@@ -28,17 +30,22 @@ export function connectTo(
       if (call === undefined || command === undefined)
         throw unsupportedOperationError(invocation, model, UNSUPPORTED_OP_ERROR_CONTEXT);
       const isCompared = call.type === 'command' && call.command.type === 'cas';
-      const leftNs = wait > 0 ? makeRemainingTimeGetter(deadlineNs) : undefined;
-      const result = await connection.sendAndReadReply(command, deadlineNs);
-      const attempted = toAttemptOutcome(result, isCompared);
-      if (leftNs && call.type === 'command' && attempted.type === 'ok' && attempted.applied) {
-        const error = await waitForReplicas(connection, wait, leftNs());
+      const leftNs = makeRemainingTimeGetter(deadlineNs);
+      const first = await servers.home.sendAndReadReply(command, deadlineNs);
+      const routed = matchRedirect(first) && (await servers.follow(command, first, leftNs));
+      const attempted = toAttemptOutcome(routed?.result ?? first, isCompared);
+      if (wait > 0 && call.type === 'command' && attempted.type === 'ok' && attempted.applied) {
+        const error = await waitForReplicas(routed?.connection ?? servers.home, wait, leftNs());
         // The primary has applied the write, but a failover may lose it.
         if (error !== undefined) return { type: 'info', error };
       }
-      return outcomeToCompletion(model, invocation, attempted);
+      const completion = outcomeToCompletion(model, invocation, attempted);
+      const servedBy = routed?.servedBy;
+      return servedBy === undefined || completion.type !== 'ok'
+        ? completion
+        : { ...completion, servedBy, isRedirected: true };
     },
-    [Symbol.asyncDispose]: () => connection[Symbol.asyncDispose](),
+    [Symbol.asyncDispose]: () => servers[Symbol.asyncDispose](),
   };
 }
 
@@ -88,6 +95,11 @@ const DEFINITE_ERRORS: ReadonlySet<string> = new Set([
   'NOREPLICAS', // The primary has fewer replicas than it requires.
   'MISCONF', // The server cannot persist data and rejects writes.
   'NOAUTH', // Authentication is checked first.
+  'CLUSTERDOWN', // The slot has no owner, or the node cannot reach most primaries.
+  'TRYAGAIN', // A migration has moved only some of the command's keys.
+  'CROSSSLOT', // The command's keys belong to different slots.
+  'MOVED', // The server does not know the address of the slot's owner.
+  'ASK',
 ]);
 
 /** Returns whether this error proves that the command had no effect. */

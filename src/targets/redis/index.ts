@@ -18,6 +18,7 @@ import {
 } from './launch.ts';
 import { RedisStatusProber } from './probe.ts';
 import { promisedConsistency } from './promises.ts';
+import { mapEndpointAddresses } from './redirects.ts';
 import { sentinelFailoverNsMax, nodeRolesFor } from './sentinel.ts';
 import { readServerSettings } from './server-settings.ts';
 import { arrangeRedisServices } from './services.ts';
@@ -35,6 +36,8 @@ export function makeRedisTarget(
   const config = makeRedisSettingsParser(flavor).parse(runSettings);
   const hasFailover = config.sentinels > 0;
   const prober = new RedisStatusProber(config.sentinels);
+  const listed = endpoints && mapEndpointAddresses(endpoints);
+  let names: ReadonlyMap<string, string> = new Map();
   const launch = (request: LaunchRequest, setup: RedisNodeOptions): LaunchSpec => {
     if (hasFailover) {
       const { host, port } = announcedAddress(request, request.node);
@@ -83,13 +86,12 @@ export function makeRedisTarget(
     }),
     clientSettings: [`${flavor}.wait`, ...(isUserConfigured ? [`${flavor}.sentinels`] : [])],
     resolveSettings: makeRedisSettingsParser(flavor).resolve,
-    ...(hasFailover && {
-      electionTimeoutNsMax: () => sentinelFailoverNsMax(config),
-      registerAddresses(nodes) {
-        for (const [address, node] of nodes) prober.registerNode(node, address);
-      },
-    }),
+    ...(hasFailover && { electionTimeoutNsMax: () => sentinelFailoverNsMax(config) }),
+    registerAddresses(nodes) {
+      names = nodes;
+      if (hasFailover) for (const [address, node] of nodes) prober.registerNode(node, address);
+    },
     probe: (url, timeoutNs) => prober.probe(url, timeoutNs),
-    connect: (url, options) => connectTo(url, options, config.wait),
+    connect: (url, options, urls = listed) => connectTo(url, options, config.wait, { urls, names }),
   };
 }

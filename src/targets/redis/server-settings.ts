@@ -49,8 +49,8 @@ export async function readServerSettings(
     throw usageError({
       code: 'GONG-E817',
       what: `the ${flavor} target cannot test Redis Cluster`,
-      why: 'the servers have cluster-enabled yes, and the clients do not follow redirects to other shards',
-      fix: 'test a primary with replicas and Sentinels, or write a target file with a cluster client',
+      why: 'the servers have cluster-enabled yes, and the promise of the target assumes one primary',
+      fix: "write a target file with client: { builtIn: 'redis' } and the promise of your cluster",
     });
   }
   const levels = servers.map(
