@@ -1,7 +1,8 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { afterAll, expect, test, vi } from 'vitest';
 import type { PlantedStoreBugs } from '../targets/testing/small-store.ts';
 
@@ -20,12 +21,15 @@ const EXAMPLE = readFileSync(path.join(ROOT, 'src/targets/testdata/my-target.ts'
 /**
  * Creates a project whose target file launches a store, and returns a function that runs `gong`
  * there.
+ *
+ * @param prelude - shell commands that run in the data directory before each start
  */
-function createProject(planted: PlantedStoreBugs) {
+function createProject(planted: PlantedStoreBugs, prelude = ':') {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-crashed-'));
   cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
-  const command = `[${JSON.stringify(STORE)}, String(clientPort), ${JSON.stringify(JSON.stringify(planted))}]`;
-  const launch = `launch: ({ clientPort }) => ({ command: process.execPath, args: ${command} }),`;
+  const shell = JSON.stringify(`${prelude}; exec "$0" "$@"`);
+  const command = `['-c', ${shell}, process.execPath, ${JSON.stringify(STORE)}, String(clientPort), ${JSON.stringify(JSON.stringify(planted))}]`;
+  const launch = `launch: ({ clientPort, dataDir }) => ({ command: 'sh', cwd: dataDir, args: ${command} }),`;
   const source = EXAMPLE.replace('  functions:', `  ${launch}\n  functions:`);
   writeFileSync(path.join(directory, 'my-target.ts'), source);
   const gong = (commandLine: string) =>
@@ -35,7 +39,11 @@ function createProject(planted: PlantedStoreBugs) {
         resolve({ status: error?.code ?? 0, stdout });
       });
     });
-  return { gong, read: (name: string) => readFileSync(path.join(directory, name), 'utf8') };
+  return {
+    gong,
+    directory,
+    read: (name: string) => readFileSync(path.join(directory, name), 'utf8'),
+  };
 }
 
 const RUN = 'run --target ./my-target.ts --nodes 1 --duration 3s';
@@ -70,4 +78,16 @@ test.concurrent('a violation takes precedence over a node crash, and both are re
     verdict: { valid: false, nodeCrashes: [{ node: 'n1' }] },
     unexpectedExits: [{ finding: 'node-crashed' }],
   });
+});
+
+test.concurrent('only a failed run keeps the data of its nodes, and it names a failed restart', async () => {
+  const prelude = 'if [ -e log ]; then echo bad record; exit 1; fi; echo the evidence >log';
+  const { gong, directory } = createProject({ serviceMs: 5 }, prelude);
+  const data = path.join(directory, 'results/latest/data');
+  await gong(RUN);
+  expect(existsSync(data)).toBe(false);
+  const run = await gong(`${RUN.replace('3s', '10s')} --nemesis kill --stop-on-violation`);
+  expect(run.status).toBe(6);
+  expect(run.stdout).toMatch(/node n1 failed to restart .*\n.*\n +bad record/);
+  expect(String(gunzipSync(readFileSync(`${data}/n1.tar.gz`)))).toContain('the evidence');
 });

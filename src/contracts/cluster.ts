@@ -399,6 +399,8 @@ export interface UnexpectedExit {
   /** Code and signal are both null if the exit was not observed because the supervisor died too. */
   readonly code: number | null;
   readonly signal: string | null;
+  /** The id of the process, if the cluster knows it. */
+  readonly pid?: number;
   /** The node's last log lines, truncated and safe to print, if its output was captured. */
   readonly lastLines?: readonly string[];
   /** An active fault that may have caused the exit, such as `exec:./cut.sh`. */

@@ -22,6 +22,9 @@ export class NodeExitTracker {
   readonly #context: NodeExitContext;
   /** The nodes that have responded to a probe at least once. */
   readonly #ready = new Set<string>();
+  /** The process of each node at its last response. */
+  readonly #servingPids = new Map<string, number>();
+  #processes: Cluster['processes'];
   #fatalLines: FatalLineWatch | undefined;
   #stack: Cluster['stack'];
   /** When the fault began that Gong failed to inject or to heal. */
@@ -38,6 +41,8 @@ export class NodeExitTracker {
 
   markReady(node: string): void {
     this.#ready.add(node);
+    const pid = this.#processes?.pid(nodeId(node));
+    if (pid !== undefined) this.#servingPids.set(node, pid);
     const logOffset = this.#stack?.markServing(nodeId(node));
     // The earlier lines belong to failed starts, which the restart policy permits.
     if (logOffset !== undefined) this.#fatalLines?.ignoreLinesBefore(node, logOffset);
@@ -59,6 +64,7 @@ export class NodeExitTracker {
     };
     this.#fatalLines = new FatalLineWatch({ clock, logs, patterns, onLine });
     this.#stack = cluster.stack;
+    this.#processes = cluster.processes;
     cluster.onUnexpectedExit((exit) => this.#handleExit(exit));
     return this.#fatalLines.run(signal);
   }
@@ -76,7 +82,7 @@ export class NodeExitTracker {
    * Records an unexpected exit. It counts as a crash of the store only if the node had responded
    * before and its exit code or signal is known. Otherwise the launcher may be at fault.
    */
-  #handleExit(ended: UnexpectedExit): void {
+  #handleExit({ pid, ...ended }: UnexpectedExit): void {
     const { node, code, signal, explainedBy } = ended;
     const wasSeen = code !== null || signal !== null;
     const isFinding =
@@ -85,8 +91,10 @@ export class NodeExitTracker {
       explainedBy === undefined &&
       this.#failedFaultNs === Infinity;
     const fatalLine = this.#fatalLines?.takeLogLineExplainingExit(node);
+    const isNewProcess = pid !== undefined && pid !== (this.#servingPids.get(node) ?? pid);
     this.#recordExit({
       ...ended,
+      ...(isFinding && isNewProcess && { hasFailedToRestart: true }),
       ...(isFinding ? { finding: NODE_CRASHED } : {}),
       ...(fatalLine === undefined ? {} : { fatalLine }),
       atNs: this.#context.options.clock.now(),

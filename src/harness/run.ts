@@ -30,6 +30,7 @@ import { ClusterStatusPoller } from './observer.ts';
 import { computeFailoverWaits } from './faults/goal-pursuit.ts';
 import { healEverything } from './faults/final-heal.ts';
 import { ProtocolChecker } from './protocol-checks.ts';
+import { recordLinkTraffic } from './link-traffic.ts';
 import { makeLogSizeAnnotator } from './log-sizes.ts';
 import { openRunFiles, type RunFileWriters } from './run-files.ts';
 import {
@@ -149,6 +150,7 @@ class RunSession {
     if (cluster !== undefined) {
       const observer = this.#startClusterObserver(cluster);
       this.#hasDamagedNode = () => cluster.nodes.some((node) => observer.isDamaged(node));
+      this.#watchLinkTraffic(cluster);
       await this.#waitForStableCluster(cluster, observer);
       await this.#reconfigure(cluster);
       if (this.#options.monitor !== undefined) this.#runInBackground(this.#options.monitor);
@@ -353,6 +355,15 @@ class RunSession {
     });
     this.#runInBackground((signal) => observer.run(signal));
     return observer;
+  }
+
+  /** Benchmarks and simultaneous pairs take no samples, which would cost the proxies time. */
+  #watchLinkTraffic({ nodes, links, hasLinkProxies }: Cluster): void {
+    const { clock, isMeasuring, loadController } = this.#options;
+    const isMeasurement = (isMeasuring ?? loadController) !== undefined;
+    if (links === undefined || hasLinkProxies !== true || isMeasurement) return;
+    const record = (event: ClusterEvent): void => this.#files.cluster.append(event);
+    this.#runInBackground((signal) => recordLinkTraffic({ clock, nodes, links, record }, signal));
   }
 
   /** Runs a task until the run ends. An error in it fails the run. */

@@ -40,8 +40,9 @@ test('the log tail is limited in the number and length of its lines', () => {
   const lines = lastLines(log(many));
   expect(lines).toHaveLength(15);
   expect(lines.at(-1)).toBe('line 99999');
-  const [long = ''] = lastLines(log('x'.repeat(1_000_000)));
-  expect(long.length).toBeLessThanOrEqual(201);
+  const [long = ''] = lastLines(log(`${'x'.repeat(1_000_000)}: the cause`));
+  expect(long.length).toBeLessThanOrEqual(301);
+  expect(long).toMatch(/^x+…x+: the cause$/);
 });
 
 test('the log tail excludes the output of an earlier incarnation of the process', () => {

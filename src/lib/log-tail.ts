@@ -6,7 +6,8 @@ const TAIL_BYTES_MAX = 16 * 1024;
 const FOLLOWED_BYTES_MAX = 256 * 1024;
 const FOLLOW_INTERVAL_MS = 100;
 const TAIL_LINES_MAX = 15;
-const LINE_LENGTH_MAX = 200;
+const LINE_START_LENGTH = 200;
+const LINE_END_LENGTH = 100;
 /** JavaScript and Java stack frames follow the error message and would crowd it out. */
 const STACK_FRAME_PATTERN = /^\s+at /;
 
@@ -59,11 +60,13 @@ export function followLog(logFile: string, onLine: (line: string) => void): Disp
   };
 }
 
-/** Truncates and escapes a log line for display on a terminal. */
+/** Escapes a log line for a terminal. A long line loses its middle, as a chain of errors ends with the cause. */
 export function sanitizeLine(line: string): string {
   const text = line.trimEnd();
-  if (text.length <= LINE_LENGTH_MAX) return escapeToOneLine(text);
-  return escapeToOneLine(`${text.slice(0, LINE_LENGTH_MAX)}…`);
+  if (text.length <= LINE_START_LENGTH + LINE_END_LENGTH) return escapeToOneLine(text);
+  return escapeToOneLine(
+    `${text.slice(0, LINE_START_LENGTH)}…${text.slice(-LINE_END_LENGTH)}`.toWellFormed(),
+  );
 }
 
 /** Follows a growing log file, which need not exist yet. */

@@ -13,5 +13,6 @@ export function describeNodeExit(exit: TimestampedNodeExit): string {
   const how = signal ?? (code === null ? 'exit status unknown' : `exit ${code}`);
   const during = explainedBy === undefined ? '' : `, while ${explainedBy} was active`;
   const logged = fatalLine === undefined ? '' : `; it logged: ${fatalLine}`;
-  return `node ${node} exited unexpectedly at ${at}: ${how}${during}${logged}`;
+  const what = exit.hasFailedToRestart === true ? 'failed to restart' : 'exited unexpectedly';
+  return `node ${node} ${what} at ${at}: ${how}${during}${logged}`;
 }

@@ -137,6 +137,16 @@ export type ClusterEvent = { readonly time: number } & (
     }
   /** The log of a node shows that it has installed a snapshot from another node. */
   | { readonly type: 'snapshot'; readonly node: string }
+  /** The bytes that the link proxies forwarded, in both directions. Idle links are absent. */
+  | {
+      readonly type: 'traffic';
+      readonly sinceNs: number;
+      readonly links: readonly {
+        readonly from: string;
+        readonly to: string;
+        readonly bytes: number;
+      }[];
+    }
   /** The first event of a run whose nodes have a planted bug. */
   | { readonly type: typeof PLANTED_BUG_EVENT_NAME; readonly name: string }
   /** The run enters a stage. */

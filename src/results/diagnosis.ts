@@ -75,7 +75,10 @@ export interface Diagnosis {
 }
 
 /** The part of a diagnosis that a finding of a hunt or a nightly run carries. */
-export type FindingDiagnosis = Pick<Diagnosis, 'name' | 'title' | 'summary' | 'typicalCause'>;
+export type FindingDiagnosis = Pick<Diagnosis, 'name' | 'title' | 'summary' | 'typicalCause'> & {
+  /** The last fault of the node concerned, in words. */
+  readonly lastFault?: string;
+};
 
 /** A violation, in the same form for every kind of check. */
 export interface Violation {

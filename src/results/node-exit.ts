@@ -15,6 +15,8 @@ export interface NodeExitDetails {
   readonly lastLines?: readonly string[];
   /** The log line that identifies the failure, such as a failed assertion. */
   readonly fatalLine?: string;
+  /** True if the node had been restarted, and had not responded to a probe since. */
+  readonly hasFailedToRestart?: boolean;
   /** True if the node only logged a line that its target treats as fatal, and did not exit. */
   readonly isLoggedOnly?: boolean;
 }

@@ -32,7 +32,7 @@ export interface RunPaths {
   /** The minimal counterexample and its explanation. */
   readonly failureDir: string;
   readonly logsDir: string;
-  /** For a failed container run, the data of each node as `<node>.tar`. */
+  /** For a failed run, an archive of the data of each node. */
   readonly archiveDir: string;
 }
 

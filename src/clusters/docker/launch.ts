@@ -1,7 +1,6 @@
-import { createWriteStream, mkdirSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import type { Capability, Cluster, NodeSockets } from '../../contracts/cluster.ts';
 import { type NodeId, nodeId } from '../../contracts/names.ts';
 import type { ContainerLaunch, UserContainerLaunch } from '../../contracts/target.ts';
@@ -10,6 +9,7 @@ import { assert, defined } from '../../lib/assert.ts';
 import { unwrapSuppressedError } from '../../lib/first-error.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { errorMessage } from '../../lib/text.ts';
+import { NODE_DATA_LIMITS, writeArchive } from '../data-archive.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { listListeners, parseSocketTables } from '../sockets.ts';
 import { AGENT_UID } from './agent-protocol.ts';
@@ -336,11 +336,11 @@ function wrapEngineError(error: unknown, isUserImage: boolean): unknown {
 async function archiveNodeVolumes(pods: PodProcessManager, directory: string): Promise<void> {
   if (pods.createdPods.length === 0) return;
   await mkdir(directory, { recursive: true });
-  await Promise.all(
+  await awaitAllSettled(
     pods.createdPods.map(async ({ node, container, dataDir }) => {
       if (dataDir === undefined) return;
       const archive = await container.getArchive({ path: dataDir });
-      await pipeline(archive, createWriteStream(join(directory, `${node}.tar`)));
+      await writeArchive(archive, join(directory, `${node}.tar`), NODE_DATA_LIMITS.bytesMax);
     }),
   );
 }

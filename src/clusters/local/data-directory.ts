@@ -6,7 +6,7 @@ import path from 'node:path';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 
-/** Node data is large and adds little to the logs, so it is stored outside the run directory. */
+/** Node data is large and only a failed run keeps it, so it is stored outside the run directory. */
 export async function makeDataDir(): Promise<string> {
   try {
     return await mkdtemp(path.join(tmpdir(), 'gong-'));

@@ -183,7 +183,9 @@ test('an unexpected node exit is reported once, with its signal or exit code', a
   const { cluster, exits } = await launch();
   process.kill(defined(cluster.processes.pid(n3), 'the node is running'), 'SIGKILL');
   await until(() =>
-    expect(exits).toEqual([{ node: n3, code: null, signal: 'SIGKILL', lastLines: ['n3 runs'] }]),
+    expect(exits).toEqual([
+      { node: n3, pid: expect.any(Number), code: null, signal: 'SIGKILL', lastLines: ['n3 runs'] },
+    ]),
   );
   expect(cluster.processes.pid(n3)).toBeUndefined();
   await cluster.processes.start(n3);
@@ -201,7 +203,13 @@ test('an exit that occurs before any listener is added is delivered to the first
   const exit = await new Promise((resolve) => {
     cluster.onUnexpectedExit(resolve);
   });
-  expect(exit).toEqual({ node: n2, code: 3, signal: null, lastLines: ['n2 runs'] });
+  expect(exit).toEqual({
+    node: n2,
+    pid: expect.any(Number),
+    code: 3,
+    signal: null,
+    lastLines: ['n2 runs'],
+  });
 });
 
 test('a cut holds data on that link only, and the heal delivers it', async () => {

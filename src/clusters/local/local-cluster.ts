@@ -128,9 +128,10 @@ export class LocalCluster implements Cluster {
     const exits = new ExitReporter();
     const onNodeEvent = (event: NodeProcessEvent): void => {
       if (event.type !== 'exited' || event.isExpected) return;
-      const { node, code, signal, lastLines, mayBeInterrupted, hasTracerEnded } = event;
+      const { node, pid, code, signal, lastLines, mayBeInterrupted, hasTracerEnded } = event;
       exits.report({
         node,
+        pid,
         code,
         signal,
         lastLines,

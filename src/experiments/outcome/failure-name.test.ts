@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { openRecordedRun } from '../../dev/testing/recorded-runs.ts';
 import { githubAnnotations } from '../../report/annotations.ts';
 import { junitXml } from '../../report/junit.ts';
-import { findFatalLine, nameFailures } from './failure-name.ts';
+import { describeCrash, findFatalLine, nameFailures } from './failure-name.ts';
 import { summarizeRun } from './summarize-run.ts';
 
 const NODE_SOURCE = ['file:///store.mjs:19', "    if (isFatal) throw new Error('x');", '      ^'];
@@ -30,4 +30,13 @@ test('the finding, JUnit and the annotations of a violation carry its diagnosis'
   expect(failure?.diagnosis).toMatchObject({ name: 'deposed-leader-read' });
   for (const text of [junitXml(run), githubAnnotations(run).join()])
     expect(text).toMatch(/Stale read from a deposed leader[^]*usual cause: /);
+});
+
+test('a crash is described with the lines before its last message', () => {
+  const lastLines = ['start', 'open', 'bad record', 'setup failed', 'exit status 1'];
+  const crash = { node: 'n1', code: 1, signal: null, atNs: 0, lastLines };
+  expect(describeCrash({ ...crash, hasFailedToRestart: true }, findFatalLine(lastLines))).toBe(
+    'n1 failed to restart; it logged "open", then "bad record", then "setup failed"',
+  );
+  expect(describeCrash(crash, 'panic: earlier')).toBe('n1 crashed; it logged "panic: earlier"');
 });

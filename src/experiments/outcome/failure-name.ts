@@ -11,13 +11,15 @@ import {
   readRunRecord,
   viewVerdict,
 } from '../../report/index.ts';
-import type { ClusterFinding } from '../../results/cluster-log.ts';
+import { describeLastFault } from '../../report/text/diagnosis.ts';
+import type { ClusterFinding, TimestampedNodeExit } from '../../results/cluster-log.ts';
 import { describeFailurePlace } from '../../report/text/storage.ts';
 import type { FindingDiagnosis } from '../../results/diagnosis.ts';
 import { nodeLogPath } from '../../results/paths.ts';
 import { type RunExitAndAnomalies, summarizeRun } from './summarize-run.ts';
 
 const FATAL_LINE_LENGTH_MAX = 120;
+const QUOTED_LINES_MAX = 3;
 
 /** A date, a time or both at the start of a log line, possibly in brackets or after a glog level. */
 const LEADING_TIMESTAMP_PATTERN =
@@ -97,9 +99,11 @@ export async function nameFailures(
       const { invariants, hasOthers } = nameBrokenInvariants(record, kind, run);
       return [...invariants, ...(hasOthers ? [nameAnomaly(kind, explanation)] : [])];
     });
-  if (exit === EXIT.nodeCrashed || record?.exits.some(hasCrashed) === true) {
-    const sentence = record && (await readFatalLine(record));
-    const finding = buildCrashSignature(target, sentence);
+  const crash = record?.exits.find(hasCrashed);
+  if (exit === EXIT.nodeCrashed || crash !== undefined) {
+    const fatalLine = record && crash && (await readFatalLine(record, crash));
+    const finding = buildCrashSignature(target, fatalLine);
+    const sentence = crash && describeCrash(crash, fatalLine);
     failures.push({ kind: 'crash', exit: EXIT.nodeCrashed, finding, sentence });
   }
   for (const observed of record?.findings ?? []) {
@@ -151,7 +155,8 @@ function findDiagnosis(
   const chosen = own.find(({ name }) => name !== 'undiagnosed') ?? own[0];
   if (chosen === undefined) return undefined;
   const { name, title, summary, typicalCause } = chosen;
-  return { name, title, summary, typicalCause };
+  const lastFault = record && describeLastFault(chosen, record)?.text;
+  return { name, title, summary, typicalCause, ...(lastFault !== undefined && { lastFault }) };
 }
 
 export function nameViolation(violation: {
@@ -187,9 +192,25 @@ export async function readOptionalRunRecord(
   }
 }
 
-async function readFatalLine({ exits, paths }: LoadedRunDirectory): Promise<string | undefined> {
-  const crash = exits.find(hasCrashed);
-  if (crash === undefined) return undefined;
+/** Quotes the fatal line. A program's own last message is often generic, and follows the cause. */
+export function describeCrash(
+  { node, hasFailedToRestart, lastLines = [] }: TimestampedNodeExit,
+  fatalLine: string | undefined,
+): string {
+  const what = `${node} ${hasFailedToRestart === true ? 'failed to restart' : 'crashed'}`;
+  if (fatalLine === undefined) return what;
+  const lines = lastLines.map((line) => line.trim());
+  const end = NODEJS_CRASH_FOOTER_PATTERN.test(lines.at(-1) ?? '')
+    ? 0
+    : lines.lastIndexOf(fatalLine) + 1;
+  const quoted = end === 0 ? [fatalLine] : lines.slice(0, end).slice(-QUOTED_LINES_MAX);
+  return `${what}; it logged ${quoted.map((line) => `"${line}"`).join(', then ')}`;
+}
+
+async function readFatalLine(
+  { paths }: LoadedRunDirectory,
+  crash: TimestampedNodeExit,
+): Promise<string | undefined> {
   const { node, fatalLine, lastLines = [] } = crash;
   if (fatalLine !== undefined) return fatalLine;
   const isGoDump = lastLines.some((line) => GO_STACK_FRAME_PATTERN.test(line));

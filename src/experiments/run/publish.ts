@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf, formatErrorForTerminal, formatStack } from '../../lib/failure-message.ts';
-import { buildRunJson, exitCodeName } from '../../report/index.ts';
+import { buildRunJson, exitCodeName, hasCrashed } from '../../report/index.ts';
 import type { RunJson } from '../../report/json.ts';
 import { type RunPaths, runPaths } from '../../results/paths.ts';
 import { RunLog } from '../../results/run-log.ts';
@@ -61,6 +61,10 @@ export async function publishRun(
   sendErrors(errors, context);
   const isPrinted = flags.json !== true && hooks.isQuiet !== true;
   if (isPrinted) sendRunSummary(control, run, endWith(known, hasPage), flags.verbose === true);
+  const unsaved = hasStoreFailed(facts, known)
+    ? ((await context.nodeData?.save(paths.archiveDir)) ?? [])
+    : [];
+  for (const note of unsaved) sendNote(control, `${note}\n`);
   const late = await saveReports({
     paths,
     facts,
@@ -91,8 +95,22 @@ export async function publishRun(
   else if (hooks.view === undefined)
     sendNote(control, `\n${keys === undefined ? '' : `keys: ${keys}\n`}${ending.status}\n`);
   const stacks = [...errors, ...late].map((one) => formatErrorForTerminal(one) + formatStack(one));
-  appendSummaryToLog(context, [...notes, text, ...stacks, `exit ${exit}`]);
+  appendSummaryToLog(context, [...notes, ...unsaved, text, ...stacks, `exit ${exit}`]);
   return { exit, json, directory: paths.root };
+}
+
+/** Whether a run has a crash, a stall, or a violation that is neither documented nor known. */
+function hasStoreFailed(results: AnalyzedRun['results'], exit: ExitCode): boolean {
+  if (EXITS_THAT_DELETE_NODE_DATA.has(exit)) return false;
+  return (results.workloads ?? [results]).some(({ exits, findings, verdict, outcome }) => {
+    const { diagnoses = [] } = outcome ?? {};
+    const isExcused = diagnoses.length > 0 && diagnoses.every((one) => one.isExcused);
+    return (
+      exits.some(hasCrashed) ||
+      findings.some(({ severity }) => severity !== 'warning') ||
+      (verdict?.valid === false && !isExcused)
+    );
+  });
 }
 
 export function sendErrors(

@@ -24,6 +24,7 @@ import { GrowthForecast } from './forecast.ts';
 import { RunQuotaWatch } from './full-store.ts';
 import { HealCheck } from './heal-check.ts';
 import { recordServerSettings } from './manifest.ts';
+import type { RetainedNodeData } from './node-data.ts';
 import type { RunConfig, RunFlags } from './options.ts';
 import { adoptStackSettings, findChangedSettings } from './server-settings.ts';
 import { startCluster } from './start-cluster.ts';
@@ -65,6 +66,8 @@ export interface RunContext {
   readonly view: RunProgressDisplay;
   /** Time 0 is the start of the run. */
   readonly clock: Clock;
+  /** Without it, the data of local nodes is removed as soon as they have stopped. */
+  readonly nodeData?: RetainedNodeData | undefined;
 }
 
 /** What a run knows about itself, while it is executed and afterwards. */
@@ -214,7 +217,7 @@ function toSharedOptions(
 }
 
 async function executeOnCluster(
-  { config, flags, paths, control, hooks, view, clock }: RunContext,
+  { config, flags, paths, control, hooks, view, clock, nodeData }: RunContext,
   run: Recording,
   checker: RunCheckers,
   healCheck: HealCheck | undefined,
@@ -344,7 +347,8 @@ async function executeOnCluster(
       largeValues.flatMap((one) => one.finish()),
     );
     try {
-      remove();
+      if (dataDir === undefined || nodeData === undefined) remove();
+      else nodeData.retain(dataDir, cluster?.nodes ?? []);
       // Exit handlers would otherwise accumulate over a series of runs.
       process.off('exit', remove);
     } catch {

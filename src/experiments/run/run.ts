@@ -25,6 +25,7 @@ import { forecastHistorySize } from './forecast.ts';
 import { buildManifest, type ManifestInputs } from './manifest.ts';
 import { combineWorkloads, readWorkloadList } from './mixed-config.ts';
 import { analyzeWorkloads, createWorkloadDirectories } from './mixed-run.ts';
+import { RetainedNodeData } from './node-data.ts';
 import {
   adaptPlanToEngine,
   listWorkloadNames,
@@ -88,7 +89,9 @@ export async function performRun(
   const config = isSimultaneous ? tuneForMeasurement(adopted) : adopted;
   const inputs = { flags, options, argv, suite: flags.suite, isSimultaneous };
   if (flags.dryRun === true) return sendPlanOnly(config, inputs, control);
-  const context = await beginRun(config, inputs, hooks, control);
+  // `--max-disk` leaves no room for the archives.
+  using nodeData = config.maxDiskBytes === undefined ? new RetainedNodeData() : undefined;
+  const context = { ...(await beginRun(config, inputs, hooks, control)), nodeData };
   const recorded = await recordRun(context);
   const analyzed = list
     ? await analyzeWorkloads(recorded, context, expected, argv)

@@ -145,6 +145,8 @@ export interface ChartData {
   /** Null if no read was stale or staleness was not measured. */
   readonly staleReads: StaleReadPoints | null;
   readonly lanes: readonly NodeRoleTimeline[];
+  /** Absent if no link proxy forwarded anything. */
+  readonly traffic?: LinkTrafficSeries;
   readonly unavailable: readonly OutageInterval[];
   readonly thresholds: readonly ThresholdLine[];
   /** A selection of the lines in the logs of the nodes, in the order of their times. */
@@ -153,6 +155,13 @@ export interface ChartData {
   readonly logLinesLeftOut?: number;
   /** The time of the violation that the first diagnosis shows. */
   readonly violationNs?: number | undefined;
+}
+
+/** The traffic of each link, in intervals from the start of the run. */
+export interface LinkTrafficSeries {
+  readonly widthNs: number;
+  readonly links: readonly { readonly name: string; readonly bytesPerSecond: readonly number[] }[];
+  readonly linksLeftOut: number;
 }
 
 export interface NodeLogLine {

@@ -57,8 +57,8 @@ function renderEvidence(
     ],
     ['Observed', renderList(facts)],
     [
-      'Active faults',
-      ...(links.length > 0 ? links : [operations.length > 0 ? 'None.' : undefined]),
+      'Faults',
+      ...(links.length > 0 ? links : [operations.length > 0 ? 'None was active.' : undefined]),
     ],
     [
       'Usual cause',

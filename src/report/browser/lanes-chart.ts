@@ -18,10 +18,9 @@ export function createNodeRoleChart({
   endNs,
 }: ChartData): TimeChart | undefined {
   if (lanes.length === 0) return undefined;
-  const centres = lanes.map((_, i) => lanes.length - i - 0.5);
+  const names = lanes.map(({ node }) => node);
   return {
     title: 'Nodes and elections',
-    height: lanes.length * LANE_HEIGHT + AXIS_HEIGHT,
     legend: [
       createHtmlElement('span', { class: 'key leader' }, 'leader (labelled with its term)'),
       createHtmlElement('span', { class: 'key follower' }, 'follower'),
@@ -30,28 +29,40 @@ export function createNodeRoleChart({
       createHtmlElement('span', {}, '↻ restarted'),
       ...(logLines.length === 0 ? [] : [createHtmlElement('span', {}, '╹ log line')]),
     ],
+    ...layOutLanes({ startNs, endNs }, 'node', names, (plot) => {
+      drawNodeRoleLanes(plot, lanes);
+      drawLogMarks(plot, lanes, logLines);
+    }),
+    onCursor: (plot) => describeRolesAtCursor(plot, lanes),
+  };
+}
+
+/** Returns the size and the axes of a chart with one lane for each name, from the top. */
+export function layOutLanes(
+  { startNs, endNs }: Pick<ChartData, 'startNs' | 'endNs'>,
+  label: string,
+  names: readonly string[],
+  draw: (plot: uPlot) => void,
+): Pick<TimeChart, 'height' | 'data' | 'options'> {
+  const centres = names.map((_, i) => names.length - i - 0.5);
+  return {
+    height: names.length * LANE_HEIGHT + AXIS_HEIGHT,
     data: [
       [startNs / 1e9, endNs / 1e9],
       [null, null],
     ],
     options: {
-      scales: { y: { range: [0, lanes.length] } },
+      scales: { y: { range: [0, names.length] } },
       axes: createChartAxes({
-        label: 'node',
+        label,
         splits: () => centres,
-        values: () => lanes.map(({ node }) => node.slice(0, 8)),
+        values: () => names.map((name) => name.slice(0, 8)),
         grid: { show: false },
         ticks: { show: false },
       }),
       series: [{}, { points: { show: false } }],
-      hooks: {
-        draw: [
-          (plot) => drawClipped(plot, () => drawNodeRoleLanes(plot, lanes)),
-          (plot) => drawClipped(plot, () => drawLogMarks(plot, lanes, logLines)),
-        ],
-      },
+      hooks: { draw: [(plot) => drawClipped(plot, () => draw(plot))] },
     },
-    onCursor: (plot) => describeRolesAtCursor(plot, lanes),
   };
 }
 

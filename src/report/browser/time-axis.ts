@@ -8,6 +8,7 @@ import { timeRangeToCanvasX } from './points.ts';
 import { createStaleReadsChart } from './stale-chart.ts';
 import { isDarkTheme, onThemeChange, readCssColourVariable } from './theme.ts';
 import { throughputChart } from './throughput-chart.ts';
+import { createLinkTrafficChart } from './traffic-chart.ts';
 import type { TimeChart } from './axes.ts';
 
 const LABEL_ROW_HEIGHT_PX = 24;
@@ -25,6 +26,7 @@ const CHART_BUILDERS = [
   createStaleReadsChart,
   throughputChart,
   createNodeRoleChart,
+  createLinkTrafficChart,
 ] as const;
 
 export class SyncedTimeCharts {

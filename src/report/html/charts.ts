@@ -30,7 +30,7 @@ const CHARTED_FAULTS_MAX = 500;
 export function buildChartData(
   record: LoadedRunDirectory,
   { cells, faults }: Pick<HistoryScanResult, 'cells' | 'faults'>,
-  { lanes }: Pick<ClusterScanResult, 'lanes'>,
+  { lanes, traffic }: Pick<ClusterScanResult, 'lanes' | 'traffic'>,
   staleness: StalenessReport | undefined,
 ): ChartData | null {
   const { statistics } = record;
@@ -56,6 +56,7 @@ export function buildChartData(
         ? null
         : buildStalePoints(staleness.stale.listWorst(PLOTTED_READS_MAX), staleness.stale.length),
     lanes,
+    ...(traffic && { traffic }),
     unavailable: statistics === undefined ? [] : listOutages(statistics),
     thresholds: listThresholdLines(statistics?.thresholds ?? []).map((line) => ({
       ...line,

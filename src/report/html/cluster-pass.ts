@@ -1,6 +1,7 @@
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import { type ClusterEvent, readClusterLog } from '../../results/cluster-log.ts';
-import type { NodeRoleTimeline } from '../browser/data.ts';
+import type { LinkTrafficSeries, NodeRoleTimeline } from '../browser/data.ts';
+import { LinkTrafficBuilder } from './link-traffic.ts';
 
 /** The maximum number of role changes per node. An election loop would otherwise fill the page. */
 const ROLE_CHANGES_MAX = 1_000;
@@ -13,6 +14,7 @@ export interface LogGrowth {
 
 export interface ClusterScanResult {
   readonly lanes: readonly NodeRoleTimeline[];
+  readonly traffic: LinkTrafficSeries | undefined;
   readonly logGrowth: ReadonlyMap<string, LogGrowth>;
   /** Infinity if the run had no final reads. */
   readonly finalReadsNs: number;
@@ -57,11 +59,13 @@ class RoleTimelineBuilder {
 export async function readClusterLogForPage(path: string): Promise<ClusterScanResult> {
   const builders = new Map<string, RoleTimelineBuilder>();
   const logGrowth = new Map<string, LogGrowth>();
+  const traffic = new LinkTrafficBuilder();
   let [finalReadsNs, endNs] = [Infinity, 0];
   try {
     for await (const event of readClusterLog(path)) {
       endNs = Math.max(endNs, event.time);
       if (event.type === 'stage' && event.stage === 'final-reads') finalReadsNs = event.time;
+      if (event.type === 'traffic') traffic.add(event);
       if (event.type !== 'status' && event.type !== 'unreachable') continue;
       getOrCreate(builders, event.node, () => new RoleTimelineBuilder()).recordStatus(event);
       if (event.logBytes === undefined) continue;
@@ -75,5 +79,5 @@ export async function readClusterLogForPage(path: string): Promise<ClusterScanRe
   const lanes = [...builders]
     .map(([node, builder]) => builder.toTimeline(node))
     .toSorted((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true }));
-  return { lanes, logGrowth, finalReadsNs, endNs };
+  return { lanes, traffic: traffic.toSeries(), logGrowth, finalReadsNs, endNs };
 }

@@ -204,6 +204,7 @@ function listLinkedFiles({ verdict, historyBytes, paths }: LoadedRunDirectory): 
     'summary.md',
     'run.log',
     'logs/',
+    'data/',
   ];
   return [
     ...(verdict?.valid === false && historyBytes !== undefined ? ['failure/explain.md'] : []),

@@ -1,5 +1,5 @@
 import type { InjectedFault } from '../../contracts/evidence.ts';
-import { formatTimeSinceStart } from '../../lib/duration.ts';
+import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import type { DiagnosedOperation, Diagnosis, FindingDiagnosis } from '../../results/diagnosis.ts';
 import type { RunResults } from '../record.ts';
 import { formatAnomalyCount } from './anomalies.ts';
@@ -15,10 +15,14 @@ export function describeDiagnosis({ title, summary }: FindingDiagnosis): string 
   return `${title}: ${summary}`;
 }
 
-/** Formats a diagnosis and, if it has one, its typical cause. */
+/** Formats a diagnosis and, if it has them, its last fault and its typical cause. */
 export function describeDiagnosisWithCause(diagnosis: FindingDiagnosis): readonly string[] {
-  const { typicalCause } = diagnosis;
-  return [describeDiagnosis(diagnosis), ...(typicalCause ? [`usual cause: ${typicalCause}`] : [])];
+  const { typicalCause, lastFault } = diagnosis;
+  return [
+    describeDiagnosis(diagnosis),
+    ...(lastFault ? [`last fault: ${lastFault}`] : []),
+    ...(typicalCause ? [`usual cause: ${typicalCause}`] : []),
+  ];
 }
 
 /**
@@ -44,20 +48,64 @@ export function listFurtherFacts({ furtherFacts, facts, summary }: Diagnosis): r
   return furtherFacts ?? facts.filter((fact) => !summary.includes(fact));
 }
 
-/** Describes the faults that were active between the operations of a diagnosis. */
+interface DescribedFault {
+  readonly number: number;
+  readonly text: string;
+}
+
+/** Describes the faults that were active between the operations of a diagnosis, and an earlier last fault. */
 export function describeDiagnosisFaults(
   diagnosis: Diagnosis,
+  run: Pick<RunResults, 'faults'>,
+): readonly DescribedFault[] {
+  const active = run.faults
+    .filter((one) => one.outcome === 'injected')
+    .filter(({ fault }) => diagnosis.faults.includes(fault))
+    .map(describeInjectedFault);
+  const last = describeLastFault(diagnosis, run);
+  return last === undefined || active.some(({ number }) => number === last.number)
+    ? active
+    : [last, ...active];
+}
+
+/** Describes the fault that had most recently affected a node when it completed an operation of the diagnosis. */
+export function describeLastFault(
+  { operations }: Pick<Diagnosis, 'operations'>,
   { faults }: Pick<RunResults, 'faults'>,
-): readonly { readonly number: number; readonly text: string }[] {
-  return faults
-    .filter(
-      (one): one is InjectedFault =>
-        one.outcome === 'injected' && diagnosis.faults.includes(one.fault),
-    )
-    .map(({ fault, kind, shape, victims, startedNs, healedNs }) => ({
-      number: fault + 1,
-      text: `${kind}:${shape}${formatVictims(victims)}, ${formatTimeSinceStart(startedNs)} to ${formatTimeSinceStart(healedNs)} (fault ${fault + 1})`,
-    }));
+): DescribedFault | undefined {
+  const injected = faults.filter((one) => one.outcome === 'injected');
+  const candidates = operations.flatMap(({ node, line, returnTime }) =>
+    returnTime === null
+      ? []
+      : injected
+          .filter(
+            ({ victims, startedNs }) =>
+              startedNs <= returnTime && victims.some((one) => one === node),
+          )
+          .map((fault) => ({ fault, node, line, agoNs: returnTime - fault.healedNs })),
+  );
+  const [last] = candidates.toSorted((a, b) => a.agoNs - b.agoNs);
+  if (last === undefined) return undefined;
+  const { number, text } = describeInjectedFault(last.fault);
+  const when = last.agoNs > 0 ? `healed ${formatDuration(last.agoNs)} before` : 'active when';
+  return {
+    number,
+    text: `${text}, ${when} ${last.node} completed the operation in line ${last.line}`,
+  };
+}
+
+function describeInjectedFault({
+  fault,
+  kind,
+  shape,
+  victims,
+  startedNs,
+  healedNs,
+}: InjectedFault): DescribedFault {
+  return {
+    number: fault + 1,
+    text: `${kind}:${shape}${formatVictims(victims)}, ${formatTimeSinceStart(startedNs)} to ${formatTimeSinceStart(healedNs)} (fault ${fault + 1})`,
+  };
 }
 
 export function formatOperationCells(operation: DiagnosedOperation): readonly string[] {

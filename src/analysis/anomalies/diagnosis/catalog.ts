@@ -19,6 +19,14 @@ export const OLD_WRITE_CAUSES: Readonly<Record<'failover' | 'restart', string>> 
     'recovery discards stored data, for example through an incomplete snapshot or an early compaction (Raft §7), or the nodes never store the data',
 };
 
+/** Replaces the causes that need several nodes. */
+export const SINGLE_NODE_CAUSES: Readonly<Partial<Record<DiagnosisName, string>>> = {
+  'skipped-write':
+    'the node lost the write in a recovery or a compaction, or a concurrent update overwrote it',
+  'applied-twice': 'a client repeats a request, or recovery applies a part of the log again',
+  'repeated-token': 'the token counter is not part of the durable state',
+};
+
 export const DIAGNOSIS_TEXTS: Readonly<
   Record<
     Exclude<

@@ -98,6 +98,11 @@ export class ClusterTimeline {
     own.probes.push({ node, time, role, term, leader, leadership, commitIndex, lastApplied });
   }
 
+  /** Whether only one node has responded to the probes. */
+  get hasOneNode(): boolean {
+    return this.#probesByNode.size === 1;
+  }
+
   /** All leaderships, in the order of their first probes. */
   get leaderships(): readonly Leadership[] {
     return this.#leaderships;

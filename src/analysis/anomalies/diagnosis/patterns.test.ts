@@ -227,3 +227,18 @@ test('the usual cause of a write lost in a restart depends on the age of the wri
   expect(match(1)).toMatchObject({ typicalCause: expect.stringContaining('snapshot') });
   expect(match(1).facts().at(-1)).toContain('acknowledged 5.99 s before');
 });
+
+test('the diagnosis of a single node blames no replicas', () => {
+  const match = (events: ClusterEvent[]) =>
+    new PatternMatcher(new ClusterTimeline(events), false, undefined).match({
+      kind: 'stale-or-lost',
+      missed: operation('append', 'n1', 4),
+      overtakenBy: operation('append', 'n1', 5),
+      observer: operation('read', 'n1', 9),
+    });
+  expect(match(LEADER)).toMatchObject({
+    name: 'skipped-write',
+    typicalCause: expect.stringMatching(/^the node lost/),
+  });
+  expect(match(STEADY.flat()).typicalCause).toBeUndefined();
+});

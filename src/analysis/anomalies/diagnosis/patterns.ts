@@ -14,7 +14,7 @@ import {
   type ServedOperation,
   serverOf,
 } from './cluster-timeline.ts';
-import { OLD_WRITE_CAUSES, STORAGE_SITE_CAUSE } from './catalog.ts';
+import { OLD_WRITE_CAUSES, SINGLE_NODE_CAUSES, STORAGE_SITE_CAUSE } from './catalog.ts';
 import { findDivergedObserver } from './divergence.ts';
 import {
   stateAcknowledgement,
@@ -127,7 +127,8 @@ export class PatternMatcher {
         ...[...distinct.values()].flatMap(stateRole),
       ];
     };
-    return { name, facts, isContext: true };
+    const typicalCause = this.cluster.hasOneNode ? SINGLE_NODE_CAUSES[name] : undefined;
+    return { name, facts, isContext: true, ...(typicalCause && { typicalCause }) };
   }
 
   /** Matches a read that is known to be stale by the role of its server. */
@@ -216,7 +217,7 @@ export class PatternMatcher {
   /** A store that permits stale reads may return different values without a divergence. */
   #matchDivergence(violation: MissedWrite): PatternMatch | undefined {
     const { kind, observer: read, missed: write, seenBy, observers } = violation;
-    if (this.#hasWeakReads) return undefined;
+    if (this.#hasWeakReads || this.cluster.hasOneNode) return undefined;
     const isLasting = kind === 'lost-write';
     const other = findDivergedObserver(this.cluster, {
       read,

@@ -14,7 +14,7 @@ export type TarEntry =
 export async function* walkDirectory(
   directory: string,
   prefix = '',
-): AsyncGenerator<TarEntry, void, void> {
+): AsyncGenerator<Extract<TarEntry, { readonly at: string }>, void, void> {
   const found = await readdir(directory, { withFileTypes: true });
   for (const one of found.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const [name, at] = [prefix + one.name, path.join(directory, one.name)];
