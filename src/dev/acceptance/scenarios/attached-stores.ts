@@ -74,7 +74,8 @@ export const ovsdbHunts: Scenario = {
       log(`seed ${seed}: ${findings.map(({ sentence }) => sentence).join('; ') || 'no finding'}`);
       return findings.some(
         ({ sentence, directory }) =>
-          /failed to restart.*gong\.db/.test(sentence) && existsSync(path.join(directory, 'data')),
+          /failed to restart.*error reading record/.test(sentence) &&
+          existsSync(path.join(directory, 'data')),
       );
     });
   },
