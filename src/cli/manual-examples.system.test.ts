@@ -199,6 +199,7 @@ const COMPILED = {
   'store.ts': 'src/targets/testdata/store.ts',
   'my-cluster.ts': 'src/targets/testdata/my-cluster.ts',
   'my-container.ts': 'src/targets/testdata/my-container.ts',
+  'my-redis.ts': 'src/targets/testdata/my-redis.ts',
   'gong.config.ts': 'src/dev/acceptance/testdata/user-project/gong.config.ts',
   'bank-account.ts': 'checker/models/examples/bank-account.ts',
   'stale-read.ts': 'checker/testing/examples/stale-read.ts',
