@@ -1,6 +1,6 @@
 import { EXIT } from '../lib/exit-codes.ts';
 import type { AnomalyKindTally } from './anomalies.ts';
-import type { RunOutcome } from './cluster-log.ts';
+import type { KnownViolationsReport } from './expectations.ts';
 
 /** The result of checking a history again, with the operations in the windows of a loss weakened. */
 export interface LossCheck {
@@ -20,8 +20,16 @@ export interface ExcuseDecision {
   readonly isApplied: boolean;
 }
 
+/** The members of a run's outcome that concern its excuses. */
+interface ExcuseFacts {
+  readonly exit?: number;
+  readonly anomalies?: readonly AnomalyKindTally[];
+  readonly expectations?: KnownViolationsReport | null;
+  readonly excuses?: ExcuseDecision;
+}
+
 export function decideExcuses(
-  { anomalies = [], expectations }: Partial<Pick<RunOutcome, 'anomalies' | 'expectations'>>,
+  { anomalies = [], expectations }: ExcuseFacts,
   honorsPromise: boolean,
 ): ExcuseDecision {
   if (expectations?.excuses === true) return { coveredBy: 'expectation', isApplied: true };
@@ -30,13 +38,13 @@ export function decideExcuses(
 }
 
 /** Older runs stored no decision. Any exit code but that of a violation shows that their excuses applied. */
-export function readExcuseDecision(outcome: Partial<RunOutcome> = {}): ExcuseDecision {
+export function readExcuseDecision(outcome: ExcuseFacts = {}): ExcuseDecision {
   return outcome.excuses ?? decideExcuses(outcome, outcome.exit !== EXIT.violation);
 }
 
 /** Returns the word with which reports mark a run whose violations were excused. */
 export function nameAppliedExcuse(
-  outcome: RunOutcome | undefined,
+  outcome: ExcuseFacts | undefined,
 ): 'known' | 'documented' | undefined {
   const { coveredBy, isApplied } = readExcuseDecision(outcome);
   if (!isApplied) return undefined;

@@ -5,7 +5,7 @@ import type { Diagnosis } from '../../results/diagnosis.ts';
 import type { KnownViolationsReport, KnownViolationEntry } from '../../results/expectations.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { summarizeDiagnoses } from './diagnosis/summarize.ts';
-import type { ViolationGroup } from './violation.ts';
+import type { Declaration, ViolationGroup } from './violation.ts';
 
 export type FaultDescription = Pick<FaultIdentity, 'kind' | 'shape' | 'effects' | 'countsAs'>;
 
@@ -49,8 +49,6 @@ export function wasFaultInjected(
     ),
   );
 }
-
-export type Declaration = KnownViolationEntry | Weakness;
 
 /** An `--expect` entry, a weakness or a `weaker` promise. */
 export interface Excuse

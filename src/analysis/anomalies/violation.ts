@@ -1,10 +1,12 @@
 import type { Model, Operation } from '../../../checker/index.ts';
-import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import type { AnomalyKind, Weakness } from '../../contracts/anomaly.ts';
 import type { ConditionTimeline, ViolationTiming } from './conditions.ts';
 import type { ObservedViolation, PatternMatcher } from './diagnosis/patterns.ts';
 import { addTallies, type DiagnosisTally, tallyViolations } from './diagnosis/tally.ts';
 import type { AfterLeaderKillPredicate } from './leader-kills.ts';
-import type { Declaration } from './excuses.ts';
+import type { KnownViolationEntry } from '../../results/expectations.ts';
+
+export type Declaration = KnownViolationEntry | Weakness;
 
 /** The violations of one kind that one operation type (`f`) observed on one key. */
 export interface ViolationGroup extends ViolationTiming {

@@ -3,31 +3,6 @@ import type { ViolationGroup } from '../anomalies/violation.ts';
 import type { LateObserver } from './recheck.ts';
 import type { RunEvidence } from '../anomalies/classify.ts';
 
-/** Puts the counterexamples of a weakened history first, because the recorded one may show only the documented loss. */
-export function preferEvidence(
-  verdict: JudgeVerdict,
-  weakened: JudgeVerdict,
-  violations: readonly ViolationGroup[],
-): JudgeVerdict {
-  const failures = weakened.failures
-    .filter(({ key }) => violations.some((one) => one.key === key))
-    .map((one) => ({ ...one, isBeyondLoss: true as const }));
-  const others = verdict.failures.filter(({ key }) => failures.every((one) => one.key !== key));
-  const { transactions, eventual, findings } = verdict;
-  return {
-    ...verdict,
-    failures: [...failures, ...others],
-    ...(transactions && { transactions: preferAnomalies(transactions, weakened.transactions) }),
-    ...(eventual && { eventual: preferAnomalies(eventual, weakened.eventual) }),
-    ...(findings && {
-      findings: {
-        ...preferAnomalies(findings, weakened.findings),
-        words: (weakened.findings ?? findings).words,
-      },
-    }),
-  };
-}
-
 /** In a run that fails, the keys that show only the declared loss come last. */
 export function markExplainedKeys(
   verdict: JudgeVerdict,
@@ -43,15 +18,6 @@ export function markExplainedKeys(
     ...verdict,
     failures: [...verdict.failures.filter(({ key }) => !keys.has(key)), ...explained],
   };
-}
-
-function preferAnomalies<T extends { readonly anomalies: readonly { readonly name: string }[] }>(
-  recorded: T,
-  weakened: T | undefined,
-): T {
-  const first = weakened?.anomalies ?? [];
-  const others = recorded.anomalies.filter(({ name }) => first.every((one) => one.name !== name));
-  return { ...recorded, anomalies: [...first, ...others] };
 }
 
 export function toLateViolation(

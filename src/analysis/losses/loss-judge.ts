@@ -19,11 +19,12 @@ import { type LoadedHistory, readHistory } from '../histories/read.ts';
 import { AnalysisBudget, ReadAbortedError } from '../judge/analysis-budget.ts';
 import { makeInterval, mergeIntervals } from '../statistics/time-interval.ts';
 import { mayFollowFromLoss } from './consequences.ts';
-import { markExplainedKeys, preferEvidence, toLateViolation } from './evidence.ts';
-import { recheckRun } from './recheck-run.ts';
+import { markExplainedKeys, toLateViolation } from './evidence.ts';
+import { recheckRun } from '../checks/recheck-run.ts';
 import { BUDGET_ENDED, isSameScope, type RecheckRequest, type Scope } from './recheck.ts';
 import { findWindow, listWeakenings, type LossWindow } from './weakening.ts';
 import { findLossWindows } from './windows.ts';
+import { preferEvidence } from '../checks/prefer-evidence.ts';
 
 export interface JudgedViolations {
   readonly verdict: JudgeVerdict;
@@ -160,14 +161,14 @@ export class LossJudge {
   }
 
   #findLagEndNs(): number {
-    const { hasWeakReads, finalReadsNs, faults: injected } = this.#run;
+    const { finalReadsNs, faults: injected } = this.#run;
     const mayLag = this.#excuses.some(
       ({ allows, needs, faults }) =>
         allows?.includes('stale-read') === true &&
         needs === undefined &&
         wasFaultInjected(faults, injected),
     );
-    return mayLag || (hasWeakReads && this.#verdict.transactions) ? finalReadsNs : -Infinity;
+    return mayLag ? finalReadsNs : -Infinity;
   }
 
   async #recheck(
@@ -185,6 +186,7 @@ export class LossJudge {
         history,
         verdict: this.#recorded.verdict,
         checkFile: run.checkFile,
+        weakReadsEndNs: run.hasWeakReads ? run.finalReadsNs : -Infinity,
       };
       const {
         verdict,

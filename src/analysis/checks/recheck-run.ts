@@ -1,27 +1,29 @@
 import { columnsOf, MODELS } from '../../../checker/index.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import { WHOLE_HISTORY_CHECKS } from '../checks/table.ts';
+import { WHOLE_HISTORY_CHECKS } from './table.ts';
 import { listOperations } from '../eventual/history.ts';
 import type { LoadedHistory } from '../histories/read.ts';
 import type { AnalysisBudget } from '../judge/analysis-budget.ts';
 import { bindModel } from '../judge/choose-model.ts';
 import { recheckWithCustomModel } from '../judge/custom-model-judge.ts';
-import { recheckKeys } from './recheck-keys.ts';
-import { recheckTransactions } from './recheck-transactions.ts';
-import type { RecheckRequest, RecheckResult } from './recheck.ts';
-import { weakenOutcomes } from './weakening.ts';
+import { recheckKeys } from '../losses/recheck-keys.ts';
+import { recheckTransactions } from '../losses/recheck-transactions.ts';
+import type { RecheckRequest, RecheckResult } from '../losses/recheck.ts';
+import { weakenOutcomes } from '../losses/weakening.ts';
 
 export interface CheckedRun {
   readonly path: string;
   readonly history: LoadedHistory;
   readonly verdict: JudgeVerdict;
+  /** If the target has weak reads, the start of the final reads. A level allows lag without an excuse. */
+  readonly weakReadsEndNs: number;
   /** The file with the model or the invariants, if the user has named one. */
   readonly checkFile: string | undefined;
 }
 
 /** Repeats the check behind a verdict on a weakened history. @throws ReadAbortedError */
 export async function recheckRun(
-  { path: name, history, verdict, checkFile }: CheckedRun,
+  { path: name, history, verdict, checkFile, weakReadsEndNs }: CheckedRun,
   request: RecheckRequest,
   allowance: AnalysisBudget,
 ): Promise<RecheckResult> {
@@ -31,7 +33,7 @@ export async function recheckRun(
     return recheckTransactions(
       { ...transactions, path: name, model },
       history,
-      weakening,
+      { ...weakening, lagEndNs: Math.max(weakening.lagEndNs, weakReadsEndNs) },
       allowance,
     );
   const check = WHOLE_HISTORY_CHECKS.get(model);
