@@ -89,8 +89,9 @@ export async function performRun(
   const config = isSimultaneous ? tuneForMeasurement(adopted) : adopted;
   const inputs = { flags, options, argv, suite: flags.suite, isSimultaneous };
   if (flags.dryRun === true) return sendPlanOnly(config, inputs, control);
-  // `--max-disk` leaves no room for the archives.
-  using nodeData = config.maxDiskBytes === undefined ? new RetainedNodeData() : undefined;
+  // `--max-disk` leaves no room for the archives, and they could not be marked as those of a planted bug.
+  const keepsData = config.maxDiskBytes === undefined && config.defect === undefined;
+  using nodeData = keepsData ? new RetainedNodeData() : undefined;
   const context = { ...(await beginRun(config, inputs, hooks, control)), nodeData };
   const recorded = await recordRun(context);
   const analyzed = list
