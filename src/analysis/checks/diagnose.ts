@@ -42,16 +42,16 @@ export async function assessViolations<Verdict extends JudgeVerdict | undefined>
   applyExpectations: (found: RunViolationsAndFaults) => KnownViolationsReport | null | undefined,
   { model = '', ...limits }: AnalysisLimits & { readonly model?: string | undefined } = {},
 ): Promise<AssessedVerdict<Verdict>> {
-  const unused = applyExpectations({ violations: [], faults: [] });
+  const applicable = applyExpectations({ violations: [], faults: [] });
   if (verdict?.valid !== false)
     return {
       verdict,
-      assessment: { anomalies: [], diagnoses: [], ...(unused && { expectations: unused }) },
+      assessment: { anomalies: [], diagnoses: [], ...(applicable && { expectations: applicable }) },
     };
   const checkFile = isModulePath(model) ? model : undefined;
   const run = await readRunEvidence(paths, { ...limits, ...reads, checkFile });
   const { faults } = run;
-  const excuses = listExcuses({ expectations: unused, weaknesses });
+  const excuses = listExcuses({ expectations: applicable, weaknesses });
   const recorded = { verdict, violations: await classifyVerdict(verdict, run) };
   // A violation is known only if the entries explain it without the promise.
   const entries = excuses.filter(({ source }) => source === 'expectation');

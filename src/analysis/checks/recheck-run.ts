@@ -44,7 +44,9 @@ export async function recheckRun(
   const operations = weakenOutcomes(listOperations(history.columns), weakening);
   const columns = columnsOf(operations, listOperations(history.columns.refused));
   const checkBudget = (): void => allowance.throwIfExhausted();
-  return {
-    verdict: { ...verdict, ...(await check.judge({ ...history, columns }, { name, checkBudget })) },
-  };
+  const result = await check.judge({ ...history, columns }, { name, checkBudget });
+  const { updates, undecided } = result.eventual ?? {};
+  // A prefix has no final reads, and a history whose updates may all be lost has nothing to decide.
+  const mustDecide = weakening.cutNs === Infinity && updates?.acknowledged !== 0;
+  return { verdict: { ...verdict, ...result }, undecided: mustDecide ? undecided : undefined };
 }

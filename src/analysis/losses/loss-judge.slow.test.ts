@@ -229,3 +229,9 @@ test('a window lasts until the old primary follows the new one', async () => {
     (await assess('set', `${second} add 1; 41 read null []`, options)).result;
   expect([await judge(19), await judge(25)]).toEqual(['excused', 'rejected']);
 });
+
+test('an eventual counter with too many possible sums is no pass', async () => {
+  const adds = Array.from({ length: 18 }, (_, i) => `11.5 add ${3 ** (i + 1)}`).join('; ');
+  const { result } = await assess('eventual-counter', `1 add 1; ${adds}; 41 read null 0`);
+  expect(result).toBe('undecided');
+});
