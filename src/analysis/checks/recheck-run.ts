@@ -29,6 +29,8 @@ export async function recheckRun(
 ): Promise<RecheckResult> {
   const [{ weakening }, { model, transactions }] = [request, verdict];
   if (checkFile !== undefined) return recheckWithCustomModel(checkFile, name, request, allowance);
+  if (request.scopes.some(({ invariant }) => invariant !== undefined))
+    return { undecided: 'the check needs the file of the invariants' };
   if (transactions !== undefined)
     return recheckTransactions(
       { ...transactions, path: name, model },

@@ -81,7 +81,7 @@ export async function analyzeRun(
       verdict,
       { ...documentedAnomalies(promise, workload), isRaft: target.protocol === 'raft' },
       (found) => expected && excuseKnownViolations(expected, run, verdict, found),
-      { ...checkerBudget(recorded, context), model: workload.model },
+      { ...checkerBudget(recorded, context), model: workload.check ?? workload.model },
     ),
   );
   const { assessment, verdict: shown = verdict } = assessed ?? {};
