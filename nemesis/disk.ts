@@ -129,11 +129,11 @@ export const disk: Nemesis = {
     ...makeDiskShapes('full', 'the disk is full (ENOSPC)'),
     ...makeDiskShapes('read-only', 'the disk is read-only, as after a device error (EROFS)'),
     ...makeDiskShapes('slow', 'the disk accepts 5 to 20 writes per second'),
-    ...Array.from(SITE_ERRORS, ([error, about]) => makeErrorShape(error, about)),
+    ...[...SITE_ERRORS].flatMap(([error, about]) => makeErrorShapes(error, about)),
   ],
   validateFault: (fault) => void readPoint('disk', fault),
   async inject(cluster, fault, shape, _clock, context) {
-    const action = SITE_ERRORS.keys().find((error) => error === shape);
+    const action = SITE_ERRORS.keys().find((error) => shape.startsWith(error));
     if (action !== undefined) return injectAtSite(cluster, fault, context, { action });
     const disks = defined(cluster.disks, 'the disk fault requires disk control');
     const failure = readDiskFailure(fault, shape);
@@ -161,16 +161,22 @@ function makeDiskShapes(type: DiskFailureMode['type'], about: string): NemesisSh
   });
 }
 
-function makeErrorShape(error: SiteError, about: string): NemesisShape {
-  const one = makeVictimSelectionShapes({ evidence: [] }).find(({ shape }) => shape === 'one');
-  return {
-    ...toSiteShape(defined(one, 'the shape one is missing')),
-    shape: error,
-    about: `${about}, on one random node`,
-    effects: ['may-crash-node'],
-    isOnlyByName: true,
-    isForHunts: true,
-  };
+/** Replicas repair the mistake of one node, so an error can also strike all nodes at the same site. */
+function makeErrorShapes(error: SiteError, about: string): NemesisShape[] {
+  return makeVictimSelectionShapes({ evidence: [] })
+    .filter(({ shape }) => shape === 'one' || shape === 'all')
+    .map((selection) => {
+      const isAll = selection.shape === 'all';
+      return {
+        ...toSiteShape(selection),
+        shape: isAll ? `${error}-all` : error,
+        about: `${about}, on ${selection.about}`,
+        // The heal restarts all victims at once.
+        effects: isAll ? ['may-crash-node', 'crashes-cluster'] : ['may-crash-node'],
+        isOnlyByName: true,
+        isForHunts: true,
+      };
+    });
 }
 
 function readDiskFailure({ value }: ResolvedFault, shape: string): DiskFailureMode {

@@ -102,14 +102,30 @@ export async function injectAtSite(
 ): Promise<ActiveFault> {
   const { planned, signal } = defined(context, 'a fault at a site needs its plan');
   const storage = defined(cluster.storage, 'a fault at a site requires the system call filter');
+  const recovery = planned.recovery ?? readRecoveryCrashes(fault);
   const active = await storage.injectAtSite({
     ...request,
     nodes: requireVictims(cluster, planned.kind, fault),
     point: planned.point ?? readPoint(planned.kind, fault),
     tested: planned.testedPoints,
+    provocationNs: planned.provocationNs,
+    recovery,
     random: makeRandom(planned.seed).fork('site'),
     signal,
   });
   const point = active.hit ?? planned.point;
-  return Object.assign(active, point && { parameters: { site: point.site, moment: point.moment } });
+  const parameters = {
+    ...(point && { site: point.site, moment: point.moment }),
+    ...(recovery && { recovery: active.recoveryPoints ?? [] }),
+  };
+  return Object.assign(active, { parameters });
+}
+
+/** Returns the crashes in the value of a fault, which a recorded fault has if its restart was interrupted. */
+export function readRecoveryCrashes({
+  value,
+}: Pick<ResolvedFault, 'value'>): { readonly points: readonly string[] } | undefined {
+  const listed = getField(value, 'recovery');
+  const points = (Array.isArray(listed) ? listed : []).filter((one) => typeof one === 'string');
+  return points.length === 0 ? undefined : { points };
 }

@@ -324,13 +324,19 @@ export interface DiskControl {
   healAll(): Promise<void>;
 }
 
+export interface ActiveSiteFault extends ActiveDiskFault {
+  readonly hit?: SiteHit;
+  /** The formatted points of the `RecoveryCrashes`. The heal adds them. */
+  readonly recoveryPoints?: readonly string[];
+}
+
 /** Observes the file operations of nodes, and injects faults at their sites. */
 export interface StorageControl {
   /**
    * Waits for a site and injects the fault there. If no node reaches one in time, the nodes crash
    * anyway, but get no error. Disposal restarts the nodes.
    */
-  injectAtSite(request: SiteFaultRequest): Promise<ActiveDiskFault & { readonly hit?: SiteHit }>;
+  injectAtSite(request: SiteFaultRequest): Promise<ActiveSiteFault>;
   /** Crashes and restarts the node that the launch has chosen. Returns it if it reached a site. */
   crashInFirstStart(signal: AbortSignal): Promise<NodeId | undefined>;
   /** Operations before this call belong to the first start. */

@@ -14,7 +14,7 @@ import type { ActiveObservedFault } from './machine.ts';
 import type { EvidenceRequirement } from './evidence.ts';
 import type { FaultEffect } from './fault-effects.ts';
 import type { Link, NodeId } from './names.ts';
-import type { StoragePoint } from './storage.ts';
+import type { RecoveryCrashes, StoragePoint } from './storage.ts';
 
 /** An injected fault with the evidence that it collects. Disposal heals the fault. */
 export type ActiveFault = AsyncDisposable &
@@ -82,6 +82,10 @@ export interface PlannedFault {
   readonly point?: StoragePoint;
   /** For such a shape: the formatted points that earlier runs have tested. */
   readonly testedPoints?: readonly string[];
+  /** For such a shape: how long it first waits for a site that the load alone does not reach, while another fault provokes one. */
+  readonly provocationNs?: number;
+  /** For such a shape. By default, the heal restarts the victims undisturbed. */
+  readonly recovery?: RecoveryCrashes;
 }
 
 /**

@@ -36,6 +36,33 @@ export function formatPoint({ site, moment }: StoragePoint): string {
   return `${moment} ${site}`;
 }
 
+export function readSiteOfPoint(formatted: string): string {
+  return formatted.slice(formatted.indexOf(' ') + 1);
+}
+
+/** Returns undefined unless the text is the result of `formatPoint`. */
+export function parsePoint(formatted: string): StoragePoint | undefined {
+  const site = readSiteOfPoint(formatted);
+  const moment = SITE_MOMENTS.find((one) => formatted.startsWith(`${one} `));
+  const isSite = SITE_OPERATIONS.some((operation) => site.startsWith(`${operation} `));
+  return moment !== undefined && isSite ? { site, moment } : undefined;
+}
+
+/** These operations discard or replace data, and a recovery must then reconcile the other files with the result. */
+export const COMMIT_OPERATIONS: readonly string[] = ['rename', 'exchange', 'truncate', 'remove'];
+
+export function isCommitSite(site: string): boolean {
+  return COMMIT_OPERATIONS.some((operation) => site.startsWith(`${operation} `));
+}
+
+/** The further crashes with which a fault interrupts the restart of its victims. */
+export interface RecoveryCrashes {
+  /** The formatted points, in order. By default, the nodes crash after each untested site that only a restart reaches. */
+  readonly points?: readonly string[] | undefined;
+  /** The formatted points at which earlier runs have crashed a node. */
+  readonly tested?: readonly string[] | undefined;
+}
+
 export type SiteError = 'io-error' | 'no-space' | 'short-write';
 export type SiteAction = 'kill' | 'power' | SiteError;
 
@@ -146,10 +173,13 @@ export interface SiteFaultRequest {
   readonly action: SiteAction;
   /** By default, the control chooses a point, and prefers rare and untested ones. */
   readonly point?: StoragePoint | undefined;
-  /** The points that earlier runs have tested with this action. */
+  /** The points that earlier runs have tested with this action, the least recent first. */
   readonly tested?: readonly string[] | undefined;
   /** If true, the nodes are restarted first, and the fault strikes during their recovery. */
   readonly isInRecovery?: boolean;
+  /** See `PlannedFault.provocationNs`. */
+  readonly provocationNs?: number | undefined;
+  readonly recovery?: RecoveryCrashes | undefined;
   /** For a power failure: whether a random part of the unsynced changes survives. */
   readonly tears?: boolean;
   readonly random: SeededRandomGenerator;

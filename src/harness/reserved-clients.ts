@@ -9,7 +9,8 @@ import type { ClientRouter } from './client-router.ts';
 import type { FinishedKeyTracker } from './finished-keys.ts';
 import { LogicalClient } from './interpreter/logical-client.ts';
 import type { ClientDependencies } from './interpreter/ports.ts';
-import type { MarkerKeys } from './marker-keys.ts';
+import { isMarkerKey, type MarkerKeys } from './marker-keys.ts';
+import { OldKeys } from './old-keys.ts';
 import type { FinishedOperation } from './recorder.ts';
 
 /** The pause of a reserved reader or writer between two operations. */
@@ -37,6 +38,8 @@ export interface ReservedClientOptions extends ClientDependencies {
   readonly leader: () => NodeId | undefined;
   /** Whether a fault is active or has just healed. */
   readonly isUnderFault: () => boolean;
+  /** Whether a fault may have restarted a node. */
+  readonly hasRestarted: () => boolean;
 }
 
 type Urgency = 'normal' | 'outage' | 'now';
@@ -59,13 +62,13 @@ class ReservedSender {
   /**
    * @param urgency - in an `outage`, requests are spread over the client timeout, so that the first
    *   one after a failover need not wait for a hanging one
+   * @param intervalNs - the pause after an operation
    */
-  isDue(urgency: Urgency): boolean {
+  isDue(urgency: Urgency, intervalNs = OPERATION_INTERVAL_NS): boolean {
     const { clock, deadlineNs, workloads } = this.#options;
     if (this.#idle.length === 0) return false;
     if (urgency === 'now') return true;
-    if (this.#pending.size === 0)
-      return clock.now() - this.#endedNs >= workloads * OPERATION_INTERVAL_NS;
+    if (this.#pending.size === 0) return clock.now() - this.#endedNs >= workloads * intervalNs;
     return urgency === 'outage' && clock.now() - this.#sentNs >= deadlineNs / (REQUESTS_MAX - 1);
   }
 
@@ -99,7 +102,8 @@ class ReservedSender {
  * nor see the stale reads of the old one.
  *
  * The writers write marker keys. Under a fault, the readers request the key of the latest write that
- * a connected node acknowledged, which an isolated node has not seen.
+ * a connected node acknowledged, which an isolated node has not seen. After a restart, they also
+ * request old marker keys, because replication may repair a node before the final reads.
  */
 export class ReservedClients {
   readonly #options: ReservedClientOptions;
@@ -108,6 +112,9 @@ export class ReservedClients {
   readonly #failed = new AbortController();
   /** The latest written key, which stays open for the readers. */
   #latest: { readonly key: string; readonly hold: Disposable } | undefined;
+  readonly #old: OldKeys;
+  /** The readers whose next request is for an old key. */
+  readonly #atOldKey = new Set<ReservedSender>();
   #acknowledgedNs = -Infinity;
   #unmarkedWrites = 0;
   #nextWriter = 0;
@@ -131,6 +138,7 @@ export class ReservedClients {
         });
         return new ReservedSender(options, clients);
       });
+    this.#old = new OldKeys(options.keys);
     this.#readers = createSenders(0);
     this.#writers = createSenders(nodes);
   }
@@ -149,6 +157,7 @@ export class ReservedClients {
     if (key === undefined || hold === undefined) return;
     this.#latest?.hold[Symbol.dispose]();
     this.#latest = { key, hold };
+    if (isMarkerKey(key)) this.#old.add(key);
     // The lease of a deposed leader may end a moment after its successor's first write.
     if (isAfterOutage && isUnderFault()) this.#read('now');
   }
@@ -175,20 +184,26 @@ export class ReservedClients {
     } finally {
       this.#isRunning = false;
       this.#latest?.hold[Symbol.dispose]();
+      this.#old[Symbol.dispose]();
       await awaitAllSettled([...this.#readers, ...this.#writers].map((one) => one.close()));
     }
     if (this.#failed.signal.aborted) throw this.#failed.signal.reason;
   }
 
   #read(urgency: Urgency): void {
-    const { workload, keys, router } = this.#options;
-    const key = this.#latest?.key;
-    if (key === undefined || router.isPaused) return;
-    // A queue or a lock has no operation that leaves it unchanged.
-    const read = workload.finalReadsFor(key).find(({ f }) => !workload.mutations.includes(f));
-    if (read === undefined) return;
-    for (const reader of this.#readers) {
-      if (reader.isDue(urgency)) reader.send(read, keys.holdKey(key), this.#fail);
+    const { workload, keys, router, hasRestarted } = this.#options;
+    const latest = this.#latest?.key;
+    if (latest === undefined || router.isPaused) return;
+    const readsOldKeys = hasRestarted() && urgency === 'normal' && !this.#old.isEmpty;
+    // The latest key gets as many reads as without the old ones.
+    const intervalNs = OPERATION_INTERVAL_NS / (readsOldKeys ? 2 : 1);
+    for (const reader of this.#readers.filter((one) => one.isDue(urgency, intervalNs))) {
+      const isAtOldKey = this.#atOldKey.delete(reader);
+      if (!isAtOldKey) this.#atOldKey.add(reader);
+      const key = (readsOldKeys && isAtOldKey ? this.#old.next() : undefined) ?? latest;
+      // A queue or a lock has no operation that leaves it unchanged.
+      const read = workload.finalReadsFor(key).find(({ f }) => !workload.mutations.includes(f));
+      if (read !== undefined) reader.send(read, keys.holdKey(key), this.#fail);
     }
   }
 

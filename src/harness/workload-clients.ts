@@ -303,7 +303,8 @@ export class WorkloadClients {
   }
 
   #createReservedClients(): ReservedClients {
-    const { options, cluster, observer, ports, keys } = this.#context;
+    const { options, cluster, observer, ports, keys, activeFaults } = this.#context;
+    let hasRestarted = false;
     return new ReservedClients({
       ...ports,
       recorder: this.#trackInFlight(ports.recorder),
@@ -316,6 +317,10 @@ export class WorkloadClients {
       workloads: options.workloads?.length ?? 1,
       leader: () => observer.apparentLeader(),
       isUnderFault: () => this.#isUnderFault(options.clock.now()),
+      hasRestarted: () =>
+        (hasRestarted ||= activeFaults().some(({ effects }) =>
+          effects.includes('may-restart-node'),
+        )),
     });
   }
 

@@ -1,6 +1,13 @@
 import { lookUpShape } from '../../nemesis/index.ts';
+import { crashPoint } from '../../nemesis/crash-point.ts';
+import { readRecoveryCrashes } from '../../nemesis/storage-sites.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
-import { formatPoint, type SiteHit, type StorageUsage } from '../contracts/storage.ts';
+import {
+  formatPoint,
+  readSiteOfPoint,
+  type SiteHit,
+  type StorageUsage,
+} from '../contracts/storage.ts';
 
 /** The storage sites of one run, and the points at which its faults struck. */
 export interface RunSites {
@@ -23,7 +30,8 @@ export function testKey({
   readonly kind: string;
   readonly shape: string;
 }): string {
-  return lookUpShape({ kind, shape })?.countsAs === undefined ? `${kind}:${shape}` : kind;
+  const isError = lookUpShape({ kind, shape })?.countsAs === undefined;
+  return isError ? `${kind}:${shape.replace(/-all$/, '')}` : kind;
 }
 
 export function findSiteHit(fault: FaultRecord): SiteHit | undefined {
@@ -31,8 +39,15 @@ export function findSiteHit(fault: FaultRecord): SiteHit | undefined {
   return seen.flatMap((one) => (one.type === 'storage' ? (one.hit ?? []) : []))[0];
 }
 
+/** Lists the formatted points at which the heal of a fault crashed its victims again. */
+export function listRecoveryPoints(fault: FaultRecord): readonly string[] {
+  return (fault.outcome === 'injected' ? readRecoveryCrashes(fault)?.points : undefined) ?? [];
+}
+
 export function listTestedSites(faults: readonly FaultRecord[]): readonly string[] {
-  return faults.flatMap((fault) => findSiteHit(fault)?.site ?? []);
+  return faults.flatMap((fault) =>
+    [findSiteHit(fault)?.site ?? [], listRecoveryPoints(fault).map(readSiteOfPoint)].flat(),
+  );
 }
 
 /** Returns undefined if the run had no system call filter. */
@@ -45,6 +60,7 @@ export function readRunSites(run: {
   for (const fault of run.faults) {
     const hit = findSiteHit(fault);
     if (hit !== undefined) (points[testKey(fault)] ??= []).push(formatPoint(hit));
+    for (const point of listRecoveryPoints(fault)) (points[crashPoint.kind] ??= []).push(point);
   }
   const sites = [...run.storage.sites.map(({ site }) => site), ...listTestedSites(run.faults)];
   return { sites: [...new Set(sites)], points };
@@ -54,7 +70,7 @@ export function readRunSites(run: {
 export function measureSiteCoverage(runs: readonly RunSites[]): SiteCoverage {
   const known = new Set(runs.flatMap(({ sites }) => sites));
   const points = runs.flatMap((run) => Object.values(run.points).flat());
-  const tested = new Set(points.map((point) => point.slice(point.indexOf(' ') + 1)));
+  const tested = new Set(points.map(readSiteOfPoint));
   const untested = [...known.difference(tested)].toSorted();
   return { known: known.size, tested: known.size - untested.length, untested };
 }

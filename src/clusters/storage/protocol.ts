@@ -19,6 +19,8 @@ export interface Trap {
   readonly only?: StoragePoint | undefined;
   /** The formatted points that do not fire the trap. */
   readonly skipped: readonly string[];
+  /** If set, only these file operations fire the trap. */
+  readonly operations?: readonly string[];
   /** The moments to try at each site, in order. */
   readonly moments: readonly SiteMoment[];
   /** The number of operations that run before the trap can fire. */

@@ -1,33 +1,35 @@
 import {
+  COMMIT_OPERATIONS,
   formatPoint,
+  isCommitSite,
+  readSiteOfPoint,
   SITE_MOMENTS,
   type SiteFaultRequest,
   type SiteHit,
   type SiteUsage,
 } from '../../contracts/storage.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
 import type { Trap } from './protocol.ts';
 
 /** A site is rare if the most frequent one occurs at least this many times as often. */
 const RARITY_FACTOR = 10;
-/** Rare sites are many, so some faults skip them. A random kill tests the others, but no error does. */
-const FREQUENT_FIRST_PROBABILITY = { crash: 0.2, error: 0.6 };
+/** A site that has occurred this often needs no provocation. */
+const COMMON_COUNT_MIN = 6;
+/** Rare sites are many, so one of this many faults skips them. A random kill tests the others, but no error does. */
+const FREQUENT_FIRST_PERIOD = { crash: 4, error: 2 };
 /** This many errors hit the frequent sites first. A compaction often removes a torn write before a recovery reads it. */
 const FIRST_FREQUENT_ERRORS = { shortWrite: 3, other: 1 };
-const WAIT_MS = {
-  rename: 5_000,
-  rare: 1_500,
-  untested: 300,
-  any: 3_000,
-  named: 10_000,
-  recovery: 5_000,
-};
+const WAIT_MS = { commit: 5_000, rare: 1_500, frequent: 300, any: 3_000, named: 10_000 };
+export const RECOVERY_WAIT_MS = 5_000;
+/** Stands for the sites that have not occurred yet. */
+const UNKNOWN_SITES = '';
 
 /** A trap, and how long the fault waits for it before it tries the next one. */
 export interface TrapStage {
   readonly trap: Trap;
   readonly waitMs: number;
-  /** The points that count as untested again if this stage finds no untested one. */
-  readonly exhausted: readonly string[];
+  /** The sites for which no later stage waits if this one times out. */
+  readonly awaited?: readonly string[];
 }
 
 const listPoints = (sites: readonly SiteUsage[]): readonly string[] =>
@@ -44,86 +46,135 @@ function listSitesOfPlainLogs(sites: readonly SiteUsage[]): readonly SiteUsage[]
   return !syncs ? [] : sites.filter((one) => !kept.has(fileOf(one)));
 }
 
+export function listFrequentSites(sites: readonly SiteUsage[]): readonly SiteUsage[] {
+  const countMax = Math.max(0, ...sites.map(({ count }) => count));
+  return sites.filter(({ count }) => count * RARITY_FACTOR > countMax);
+}
+
 /**
  * Chooses the points for the faults of one action. A trap names the points to skip, so a site that
  * has never occurred before counts as rare and untested.
  */
 export class SiteChooser {
+  /** The tested points, the least recent first. */
   readonly #tested = new Set<string>();
-  /** The renames for which a crash of several nodes has waited. */
-  readonly #awaitedRenames = new Set<string>();
+  /** The untested sites for which a fault has waited in vain. */
+  readonly #missed = new Set<string>();
+  #faults = 0;
   #hasHit = false;
-  #errors = 0;
-
-  listStages(request: SiteFaultRequest, sites: readonly SiteUsage[]): readonly TrapStage[] {
-    const { action, point, random, isInRecovery = false } = request;
-    for (const one of request.tested ?? []) this.#tested.add(one);
-    const error = action === 'kill' || action === 'power' ? undefined : action;
-    const moments = error === undefined ? random.shuffle(SITE_MOMENTS) : (['before'] as const);
-    const avoided = this.#hasHit || isInRecovery ? [] : listPoints(listSitesOfPlainLogs(sites));
-    const stage = (
-      waitMs: number,
-      skipped: readonly string[],
-      exhausted: readonly string[] = [],
-    ) => ({
-      trap: { error, only: point, moments, skipped: [...avoided, ...skipped] },
-      waitMs,
-      exhausted,
-    });
-    if (point !== undefined) return [stage(WAIT_MS.named, [])];
-    const tested = [...this.#tested];
-    const fallback = { ...stage(WAIT_MS.any, []), trap: { error, moments, skipped: [] } };
-    if (isInRecovery) {
-      const ordinary = listPoints(sites.filter(({ isOrdinary }) => isOrdinary));
-      const known = listPoints(sites.filter(({ isOrdinary }) => !isOrdinary));
-      const isCovered = known.length > 0 && known.every((one) => this.#tested.has(one));
-      const skipped = isCovered ? random.shuffle(known).slice(1) : tested;
-      return [stage(WAIT_MS.recovery, [...ordinary, ...skipped]), fallback];
-    }
-    const countMax = Math.max(0, ...sites.map(({ count }) => count));
-    const frequent = listPoints(sites.filter(({ count }) => count * RARITY_FACTOR > countMax));
-    if (error !== undefined && this.#takeFrequentTurn(request)) {
-      const others = listPoints(sites).filter((one) => !frequent.includes(one));
-      return [stage(WAIT_MS.untested, others), stage(WAIT_MS.untested, tested), fallback];
-    }
-    const testedRare = tested.filter((one) => !frequent.includes(one));
-    const rare = stage(WAIT_MS.rare, [...frequent, ...tested], testedRare);
-    const untested = stage(WAIT_MS.untested, tested, frequent);
-    const skipsRare =
-      random.float() < FREQUENT_FIRST_PROBABILITY[error === undefined ? 'crash' : 'error'];
-    const rename = this.#chooseRenameStage(request, sites);
-    return [...rename, ...(skipsRare ? [] : [rare]), untested, fallback];
-  }
-
-  /** A run that continues the work of earlier runs has no such turns. */
-  #takeFrequentTurn({ action, tested = [] }: SiteFaultRequest): boolean {
-    if (tested.length > 0) this.#errors = Infinity;
-    return (
-      this.#errors++ < FIRST_FREQUENT_ERRORS[action === 'short-write' ? 'shortWrite' : 'other']
-    );
-  }
+  #hasEarlierRuns = false;
 
   /**
-   * A rename commits a new file, and recovery must then reconcile the other files with it. Replicas
-   * repair the mistake of a single node, so each rename also gets a crash of several nodes.
+   * Lists the traps of a fault, in this order:
+   *
+   * 1. the sites that only the provocation of the fault reaches
+   * 2. for a crash, the moment after each rename, truncation and removal
+   * 3. the sites without a tested point, rare ones first
+   * 4. the untested points
+   * 5. the points whose test is oldest
    */
-  #chooseRenameStage(
-    { action, nodes, random }: SiteFaultRequest,
-    sites: readonly SiteUsage[],
-  ): readonly TrapStage[] {
-    const renames = sites.filter(
-      ({ site }) => site.startsWith('rename ') && !this.#awaitedRenames.has(site),
+  listStages(request: SiteFaultRequest, sites: readonly SiteUsage[]): readonly TrapStage[] {
+    const { action, point, random, provocationNs, isInRecovery = false } = request;
+    this.#addTested(request.tested);
+    const error = action === 'kill' || action === 'power' ? undefined : action;
+    // The moment before an operation is nearly that after the previous one, unless data is lost.
+    const crashMoments =
+      action === 'kill' ? SITE_MOMENTS.toReversed() : random.shuffle(SITE_MOMENTS);
+    const moments = error === undefined ? crashMoments : (['before'] as const);
+    const avoided = this.#hasHit || isInRecovery ? [] : listPoints(listSitesOfPlainLogs(sites));
+    const skipping = (...skipped: readonly (readonly string[])[]): Trap => ({
+      error,
+      moments,
+      skipped: [avoided, ...skipped].flat(),
+    });
+    if (point !== undefined)
+      return [{ trap: { error, only: point, moments, skipped: [] }, waitMs: WAIT_MS.named }];
+    const fallback = { trap: { error, moments, skipped: [] }, waitMs: WAIT_MS.any };
+    const tested = [...this.#tested];
+    const recent = tested.slice(Math.floor(tested.length / 2));
+    if (isInRecovery) {
+      const known = listPoints(sites.filter(({ isOrdinary }) => !isOrdinary));
+      const isCovered = known.length > 0 && known.every((one) => this.#tested.has(one));
+      const ordinary = listPoints(sites.filter(({ isOrdinary }) => isOrdinary));
+      const trap = skipping(ordinary, isCovered ? random.shuffle(known).slice(1) : tested);
+      return [{ trap, waitMs: RECOVERY_WAIT_MS }, fallback];
+    }
+    const frequentSites = listFrequentSites(sites);
+    const frequent = listPoints(frequentSites);
+    const rare = sites.filter((one) => !frequentSites.includes(one));
+    const atOnce = (trap: Trap): TrapStage => ({ trap, waitMs: WAIT_MS.frequent });
+    const turn = this.#faults++;
+    const firstErrors = FIRST_FREQUENT_ERRORS[action === 'short-write' ? 'shortWrite' : 'other'];
+    if (error !== undefined && !this.#hasEarlierRuns && turn < firstErrors)
+      return [atOnce(skipping(listPoints(rare))), atOnce(skipping(tested)), fallback];
+    const isTested = (one: string): boolean => this.#tested.has(one);
+    const ofTestedSites = this.#listPointsOfTestedSites();
+    const waitFor = (trap: Trap, wanted: readonly SiteUsage[], waitMs: number, unknown = false) => {
+      const names = [...wanted.map(({ site }) => site), ...(unknown ? [UNKNOWN_SITES] : [])];
+      const awaited = names.filter((site) => !this.#missed.has(site));
+      return awaited.length === 0 ? [] : [{ trap, waitMs, awaited }];
+    };
+    const common = listPoints(sites.filter(({ count }) => count >= COMMON_COUNT_MIN));
+    const provoked =
+      provocationNs === undefined
+        ? []
+        : [{ trap: skipping(common, tested), waitMs: provocationNs / MILLISECOND }];
+    const commits = sites.filter(
+      ({ site }) => isCommitSite(site) && !isTested(formatPoint({ site, moment: 'after' })),
     );
-    if (action !== 'kill' || nodes.length < 2 || renames.length === 0) return [];
-    const only = { site: random.pick(renames).site, moment: 'after' } as const;
-    this.#awaitedRenames.add(only.site);
-    return [{ trap: { only, moments: [], skipped: [] }, waitMs: WAIT_MS.rename, exhausted: [] }];
+    const afterCommit = {
+      ...skipping(tested),
+      moments: ['after'],
+      operations: COMMIT_OPERATIONS,
+    } as const;
+    const commitMs = commits.some(({ isOrdinary }) => isOrdinary) ? WAIT_MS.commit : WAIT_MS.rare;
+    const period = FREQUENT_FIRST_PERIOD[error === undefined ? 'crash' : 'error'];
+    const atNewFrequentSite = frequentSites.some((one) => !listPoints([one]).some(isTested));
+    const untestedRare = rare.filter((one) => !listPoints([one]).some(isTested));
+    const partlyTested = rare.filter(
+      ({ site }) => !moments.every((moment) => isTested(formatPoint({ site, moment }))),
+    );
+    return [
+      ...provoked,
+      ...(error === undefined ? waitFor(afterCommit, commits, commitMs) : []),
+      ...(atNewFrequentSite && turn % period === period - 1
+        ? [atOnce(skipping(ofTestedSites))]
+        : []),
+      ...waitFor(skipping(frequent, ofTestedSites), untestedRare, WAIT_MS.rare, true),
+      ...(atNewFrequentSite ? [atOnce(skipping(ofTestedSites))] : []),
+      ...waitFor(skipping(tested), partlyTested, WAIT_MS.rare),
+      atOnce(skipping(tested)),
+      { trap: skipping(recent), waitMs: WAIT_MS.rare },
+      fallback,
+    ];
   }
 
-  /** @param hit - undefined if the stage has timed out */
-  recordStage({ exhausted }: TrapStage, hit: SiteHit | undefined): void {
-    this.#hasHit ||= hit !== undefined;
-    if (hit !== undefined) this.#tested.add(formatPoint(hit));
-    else for (const one of exhausted) this.#tested.delete(one);
+  /** Returns the trap for a restart, which fires after an untested site that only restarts have reached. */
+  chooseRecoveryTrap(sites: readonly SiteUsage[], tested: readonly string[] | undefined): Trap {
+    this.#addTested(tested);
+    const ordinary = listPoints(sites.filter(({ isOrdinary }) => isOrdinary));
+    return { moments: ['after'], skipped: [...ordinary, ...this.#tested] };
+  }
+
+  recordHit(hit: SiteHit): void {
+    this.#hasHit = true;
+    this.#tested.delete(formatPoint(hit));
+    this.#tested.add(formatPoint(hit));
+  }
+
+  recordTimeout({ awaited = [] }: TrapStage): void {
+    for (const site of awaited) this.#missed.add(site);
+  }
+
+  #addTested(points: readonly string[] = []): void {
+    this.#hasEarlierRuns ||= points.length > 0;
+    for (const one of points) this.#tested.add(one);
+  }
+
+  #listPointsOfTestedSites(): readonly string[] {
+    const sites = new Set(this.#tested.values().map(readSiteOfPoint));
+    return [...sites].flatMap((site) =>
+      SITE_MOMENTS.map((moment) => formatPoint({ site, moment })),
+    );
   }
 }

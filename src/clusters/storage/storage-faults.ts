@@ -1,19 +1,22 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type {
   ActiveDiskFault,
+  ActiveSiteFault,
   DiskControl,
   DiskFailureMode,
   FileControl,
   StorageControl,
 } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import type {
-  DurabilityReason,
-  SiteAction,
-  SiteFaultRequest,
-  SiteHit,
-  StorageObservation,
-  StorageUsage,
+import {
+  type DurabilityReason,
+  formatPoint,
+  parsePoint,
+  type SiteAction,
+  type SiteFaultRequest,
+  type SiteHit,
+  type StorageObservation,
+  type StorageUsage,
 } from '../../contracts/storage.ts';
 import { defined } from '../../lib/assert.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
@@ -28,7 +31,7 @@ import type {
   WatcherSetup,
   WatcherUsage,
 } from './protocol.ts';
-import { SiteChooser } from './site-choice.ts';
+import { listFrequentSites, RECOVERY_WAIT_MS, SiteChooser } from './site-choice.ts';
 import { listDurableFiles, WatchedDataLocator } from './watched-data.ts';
 
 const POLL_INTERVAL_MS = 10;
@@ -38,6 +41,10 @@ const HOLD_MS = 20;
 const OTHER_VICTIMS_MS = 300;
 /** An unreaped zombie keeps its filter on older kernels, but changes no file. */
 const EXIT_WAIT_MS = 2_000;
+/** A recovery has ended when a node has been making its frequent file operations for this long. */
+const RECOVERED_MS = 250;
+/** One heal interrupts this many restarts, after which the nodes must show that they can serve. */
+const RECOVERY_CRASHES_MAX = 3;
 /** The first start has ended when the node has made no file operation for this long. */
 const FIRST_START = { quietMs: 300, timeoutMs: 20_000 };
 
@@ -49,6 +56,12 @@ type NodeStates = readonly NodeStorageState[];
 export interface WatchedCluster extends DiskOwners {
   readonly nodes: readonly NodeId[];
 }
+
+/** Restarts the stopped victims of a fault. */
+type Restart = (allowances: ReadonlyMap<NodeId, Disposable>) => Promise<void>;
+
+const findHit = (states: NodeStates): SiteHit | undefined =>
+  states.find(({ hit }) => hit !== undefined)?.hit;
 
 type RequestWatcher = (request: WatcherRequest) => Promise<WatcherResponse>;
 
@@ -108,7 +121,9 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
 
   async failPower(nodes: readonly NodeId[], tearSeed?: string): Promise<ActiveDiskFault> {
     await this.#send(nodes, { type: 'begin' });
-    return this.#crashUntilHeal(nodes, 'power', tearSeed);
+    return this.#crashUntilHeal(nodes, 'power', tearSeed, (none) =>
+      this.restartStoppedNodes(nodes, none),
+    );
   }
 
   async injectFailure(nodes: readonly NodeId[], mode: DiskFailureMode): Promise<ActiveDiskFault> {
@@ -130,25 +145,18 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
     return this.createFaultHandle(observations, healing.move());
   }
 
-  async injectAtSite(
-    request: SiteFaultRequest,
-  ): Promise<ActiveDiskFault & { readonly hit?: SiteHit }> {
+  async injectAtSite(request: SiteFaultRequest): Promise<ActiveSiteFault> {
     const { nodes, action, tears = false, random } = request;
+    const recoveryPoints: string[] = [];
+    const restart: Restart = (allowances) => this.#recover(request, allowances, recoveryPoints);
     await this.#send(nodes, { type: 'begin' });
-    if (action !== 'kill' && action !== 'power') return this.#injectError(request);
+    if (action !== 'kill' && action !== 'power')
+      return Object.assign(await this.#injectError(request, restart), { recoveryPoints });
     const hit = await this.#waitForSite(request);
-    if (hit !== undefined) {
-      const haveAllHit = (states: NodeStates): boolean =>
-        states.every((one) => one.hit !== undefined);
-      await this.#waitUntil(nodes, haveAllHit, OTHER_VICTIMS_MS);
-      await sleep(HOLD_MS);
-    }
-    const fault = await this.#crashUntilHeal(
-      nodes,
-      action,
-      tears ? String(random.float()) : undefined,
-    );
-    return Object.assign(fault, hit && { hit });
+    if (hit !== undefined) await sleep(HOLD_MS);
+    const tearSeed = tears ? String(random.float()) : undefined;
+    const fault = await this.#crashUntilHeal(nodes, action, tearSeed, restart);
+    return Object.assign(fault, { recoveryPoints }, hit && { hit });
   }
 
   async crashInFirstStart(signal: AbortSignal): Promise<NodeId | undefined> {
@@ -178,19 +186,17 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
   }
 
   /** The heal always restarts the nodes, because an error may leave a process unusable. */
-  async #injectError(
-    request: SiteFaultRequest,
-  ): Promise<ActiveDiskFault & { readonly hit?: SiteHit }> {
+  async #injectError(request: SiteFaultRequest, restart: Restart): Promise<ActiveSiteFault> {
     const { nodes, action } = request;
     await using healing = new AsyncDisposableStack();
     const allowances = this.allowNodeExits(nodes, healing);
     healing.defer(async () => {
       await this.#kill(nodes);
-      await this.restartStoppedNodes(nodes, allowances);
+      await restart(allowances);
     });
     await this.#waitForSite(request);
     const states = await this.#send(nodes, { type: 'arm', trap: undefined });
-    const hit = states.find((one) => one.hit !== undefined)?.hit;
+    const hit = findHit(states);
     const fault = this.createFaultHandle(
       states.map((one) => toObservation(one, action)),
       healing.move(),
@@ -200,8 +206,7 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
 
   async #waitForSite(request: SiteFaultRequest): Promise<SiteHit | undefined> {
     const { nodes, action, signal, isInRecovery = false } = request;
-    const chooser = getOrCreate(this.#choosers, action, () => new SiteChooser());
-    const findHit = (states: NodeStates) => states.find(({ hit }) => hit !== undefined)?.hit;
+    const chooser = this.#getChooser(action);
     const stages = chooser.listStages(request, (await this.#readWatcherUsage()).sites);
     if (isInRecovery) await this.#crash(nodes);
     for (const [i, stage] of stages.entries()) {
@@ -210,16 +215,69 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
       const hasEnded = (states: NodeStates): boolean =>
         findHit(states) !== undefined || nodes.every((node) => this.#isDown(node));
       const hit = findHit(await this.#waitUntil(nodes, hasEnded, stage.waitMs, signal));
-      chooser.recordStage(stage, hit);
+      if (hit !== undefined) {
+        chooser.recordHit(hit);
+        const haveAllHit = (states: NodeStates): boolean =>
+          states.every((one) => one.hit !== undefined);
+        await this.#waitUntil(nodes, haveAllHit, OTHER_VICTIMS_MS);
+      }
       if (hit !== undefined || signal.aborted) return hit;
+      chooser.recordTimeout(stage);
     }
     return undefined;
+  }
+
+  /**
+   * Restarts the victims, and performs the `RecoveryCrashes` of the request. Some sites occur only in
+   * the recovery from one particular fault, so no later fault could reach them.
+   *
+   * @param points - receives the point of each crash
+   */
+  async #recover(
+    { nodes, recovery, signal }: SiteFaultRequest,
+    allowances: Parameters<Restart>[0],
+    points: string[],
+  ): Promise<void> {
+    const chooser = this.#getChooser('kill');
+    const count = recovery === undefined ? 0 : (recovery.points?.length ?? RECOVERY_CRASHES_MAX);
+    while (points.length < count && !signal.aborted) {
+      const { sites } = await this.#readWatcherUsage();
+      const only = parsePoint(recovery?.points?.[points.length] ?? '');
+      const trap = { ...chooser.chooseRecoveryTrap(sites, recovery?.tested), only };
+      await this.#send(nodes, { type: 'begin' });
+      const before = await this.#send(nodes, { type: 'arm', trap });
+      await this.restartStoppedNodes(nodes, allowances);
+      // A named point gets the whole time.
+      const frequent = only === undefined ? listFrequentSites(sites).map(({ site }) => site) : [];
+      let recoveredMs = Infinity;
+      const hasEnded = (states: NodeStates): boolean => {
+        const isWorking = states.some(
+          ({ operations, lastSite }, i) =>
+            operations !== before[i]?.operations && frequent.includes(lastSite?.site ?? ''),
+        );
+        if (isWorking) recoveredMs = Math.min(recoveredMs, performance.now() + RECOVERED_MS);
+        const isOver = performance.now() >= recoveredMs || nodes.some((one) => this.#isDown(one));
+        return isOver || findHit(states) !== undefined;
+      };
+      await this.#waitUntil(nodes, hasEnded, RECOVERY_WAIT_MS, signal);
+      const hit = findHit(await this.#send(nodes, { type: 'arm', trap: undefined }));
+      if (hit === undefined) return;
+      chooser.recordHit(hit);
+      points.push(formatPoint(hit));
+      await this.#crash(nodes);
+    }
+    await this.restartStoppedNodes(nodes, allowances);
+  }
+
+  #getChooser(action: SiteAction): SiteChooser {
+    return getOrCreate(this.#choosers, action, () => new SiteChooser());
   }
 
   async #crashUntilHeal(
     nodes: readonly NodeId[],
     action: 'kill' | 'power',
     tearSeed: string | undefined,
+    restart: Restart,
   ): Promise<ActiveDiskFault> {
     let states = await this.#crash(nodes);
     if (action === 'power') {
@@ -229,7 +287,7 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
     }
     const observations = states.map((one) => toObservation(one, action));
     const healing = new AsyncDisposableStack();
-    healing.defer(() => this.restartStoppedNodes(nodes, new Map()));
+    healing.defer(() => restart(new Map()));
     return this.createFaultHandle(observations, healing);
   }
 

@@ -57,20 +57,22 @@ export class SharedTrap {
   readonly error: SiteError | undefined;
   readonly #skipped: ReadonlySet<string>;
   readonly #moments: Trap['moments'];
+  readonly #operations: Trap['operations'];
   #only: StoragePoint | undefined;
   #passes: number;
 
-  constructor({ error, only, skipped, moments, passes = 0 }: Trap) {
+  constructor({ error, only, skipped, moments, operations, passes = 0 }: Trap) {
     this.error = error;
     this.#only = only;
     this.#skipped = new Set(skipped);
     this.#moments = moments;
+    this.#operations = operations;
     this.#passes = passes;
   }
 
   /** Returns the point at which the operation fires the trap, if it does. */
   match(site: string, event: FileEvent): StoragePoint | undefined {
-    if (this.#passes-- > 0) return undefined;
+    if (this.#passes-- > 0 || this.#operations?.includes(event.op) === false) return undefined;
     const point =
       this.#only ??
       this.#moments

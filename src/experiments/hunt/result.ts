@@ -2,6 +2,7 @@ import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { AuditOmission } from '../../results/audit.ts';
 import type { FindingDiagnosis } from '../../results/diagnosis.ts';
 import type { SiteCoverage } from '../../results/storage-coverage.ts';
+import type { TurnRecord } from './turn-record.ts';
 import type { Reproduction } from './shrink.ts';
 import {
   decideOutcome,
@@ -141,6 +142,8 @@ export interface HuntResult extends OverallOutcome {
   readonly untestedWorkloads?: readonly string[];
   /** The sites of the passed trials; null if none ran under the system call filter. */
   readonly storage?: (SiteCoverage & { readonly unobservedFiles: readonly string[] }) | null;
+  /** The record from which `--continue` starts. Absent in older results. */
+  readonly turns?: TurnRecord;
   readonly findings: readonly HuntFinding[];
   /** The first protocol warning, if a target that does not declare Raft caused one. */
   readonly warning: string | null;

@@ -4,8 +4,8 @@ import type { ScheduleEntry } from '../../harness/faults/schedule-file.ts';
 import { type DurationRange, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { SeededRandomGenerator } from '../../lib/prng.ts';
 
-/** A fault of a trial. Its shape and seed choose the victims when the fault starts. */
-export type TrialFault = Omit<ScheduleEntry, 'word' | 'assigned' | 'victims' | 'value'>;
+/** A fault of a trial. Unless it names them, its shape and seed choose the victims when the fault starts. */
+export type TrialFault = Omit<ScheduleEntry, 'word' | 'assigned' | 'value'>;
 
 /** A shape that the target survives. */
 export interface DrawableFault extends Pick<Nemesis, 'kind' | 'requires' | 'effects'> {
@@ -48,7 +48,7 @@ export const isPause: FaultPredicate = ({ effects, requires }) =>
 export const needsFilter: FaultPredicate = ({ requires }) =>
   requires === 'storage' || requires === 'disks';
 /** An operation of the store, or a user's own fault. */
-const isCustom: FaultPredicate = ({ requires }) => requires === 'hooks';
+export const isCustom: FaultPredicate = ({ requires }) => requires === 'hooks';
 
 /** Kills and partitions expose most bugs. Consecutive schedules use them in these combinations. */
 const PRIMARY_MIXES = [[isPartition, isKill], [isPartition], [isKill], []];

@@ -1,5 +1,6 @@
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { LoadedRunDirectory } from '../../report/index.ts';
+import type { ClusterEvent } from '../../results/cluster-log.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
 import { measureFailoverNs } from './states.ts';
 import type { TrialWorkload } from './trial.ts';
@@ -14,26 +15,54 @@ const UNKNOWN_FAILOVER_NS = 2 * SECOND;
 /** The few elections of a calibration may all be quick, so their time is raised towards the mean election timeout. */
 const LUCKY_FAILOVERS = { declaredShare: 0.75, factorMax: 1.3 };
 
+/** The figures of a `StoreProfile` that a later hunt plans with until it has measured its own. */
+export interface StoreMeasurements {
+  readonly failoverNs?: number | undefined;
+  readonly okPerSecond?: number | undefined;
+  readonly startupNs?: number | undefined;
+  readonly auditNs?: number | undefined;
+}
+
 /** What the trials so far have shown about the speed of a store. */
 export class StoreProfile {
   /** The measured time from a fault on the leader to the next election. */
   failoverNs: number | undefined;
   /** The peak throughput of a closed loop. */
-  okPerSecond: number | undefined;
+  #okPerSecond: number | undefined;
   /** The shortest time from the start of the nodes until they served. */
-  startupNs: number | undefined;
+  #startupNs: number | undefined;
+  /** The duration of the last audit. */
+  #auditNs: number | undefined;
   readonly #declaredFailoverNs: number | undefined;
+  readonly #earlier: StoreMeasurements;
   #latencyNs: number | undefined;
   #neverFailsOver = false;
 
   /** @param declaredFailoverNs - the longest election timeout, if the target declares it */
-  constructor(declaredFailoverNs: number | undefined) {
+  constructor(declaredFailoverNs: number | undefined, earlier: StoreMeasurements = {}) {
     this.#declaredFailoverNs = declaredFailoverNs;
+    this.#earlier = earlier;
+  }
+
+  get measurements(): StoreMeasurements {
+    const { failoverNs, okPerSecond, startupNs, auditNs } = this.#earlier;
+    return {
+      failoverNs: this.failoverNs ?? failoverNs,
+      okPerSecond: this.#okPerSecond ?? okPerSecond,
+      startupNs: this.#startupNs ?? startupNs,
+      auditNs: this.#auditNs ?? auditNs,
+    };
+  }
+
+  /** See `ScenarioMeans.failsOver`. */
+  get failsOver(): boolean | undefined {
+    if (this.measurements.failoverNs !== undefined) return true;
+    return this.#neverFailsOver ? false : undefined;
   }
 
   /** The failover time by which faults are planned. */
   get expectedFailoverNs(): number | undefined {
-    const [measuredNs, declaredNs] = [this.failoverNs, this.#declaredFailoverNs];
+    const [measuredNs, declaredNs] = [this.measurements.failoverNs, this.#declaredFailoverNs];
     if (measuredNs === undefined || declaredNs === undefined) return measuredNs ?? declaredNs;
     const { declaredShare, factorMax } = LUCKY_FAILOVERS;
     return Math.max(measuredNs, Math.min(factorMax * measuredNs, declaredShare * declaredNs));
@@ -43,12 +72,14 @@ export class StoreProfile {
     { faults, statistics }: LoadedRunDirectory,
     workloads: readonly TrialWorkload[],
     { rate }: ReplayOptions,
+    events: readonly ClusterEvent[],
   ): void {
     this.failoverNs ??= measureFailoverNs(faults);
     if (statistics !== undefined)
-      this.startupNs = Math.min(this.startupNs ?? Infinity, statistics.startNs);
+      this.#startupNs = Math.min(this.#startupNs ?? Infinity, statistics.startNs);
     const peak = rate === undefined ? measurePeakThroughput(workloads) : 0;
-    if (peak > (this.okPerSecond ?? 0)) this.okPerSecond = peak;
+    if (peak > (this.#okPerSecond ?? 0)) this.#okPerSecond = peak;
+    this.#auditNs = measureAuditNs(events) ?? this.#auditNs;
     const medians = (statistics?.rows ?? []).flatMap(({ outcome, latency }) =>
       outcome === 'ok' ? latency.p50Ns : [],
     );
@@ -64,9 +95,13 @@ export class StoreProfile {
    * @param clientFailovers - the client timeout, in failover times
    */
   chooseTimeouts(clientFailovers: number): ReplayOptions {
-    const { failoverNs } = this;
-    const known = [failoverNs, this.#declaredFailoverNs].flatMap((ns) => ns ?? []);
-    const longestNs = known.length === 0 ? UNKNOWN_FAILOVER_NS : Math.max(...known);
+    const { failoverNs } = this.measurements;
+    const known = [this.failoverNs, this.#declaredFailoverNs].flatMap((ns) => ns ?? []);
+    // SAFETY: the store may have become slower since an earlier hunt, which must not count as a stall.
+    const longestNs = Math.max(
+      failoverNs ?? 0,
+      ...(known.length === 0 ? [UNKNOWN_FAILOVER_NS] : known),
+    );
     const scale = ({ failovers, leastNs }: typeof PROGRESS_TIMEOUT): number =>
       Math.max(leastNs, failovers * longestNs);
     const inSeconds = (ns: number): string => `${Math.ceil(ns / SECOND)}s`;
@@ -87,6 +122,14 @@ export class StoreProfile {
       operationTimeout: `${Math.ceil(clientNs / MILLISECOND)}ms`,
     };
   }
+}
+
+/** An audit also lengthens the final reads. */
+function measureAuditNs(events: readonly ClusterEvent[]): number | undefined {
+  const timeOf = (stage: string): number | undefined =>
+    events.find((one) => one.type === 'stage' && one.stage === stage)?.time;
+  const [startNs, endNs] = [timeOf('audit') && timeOf('final-reads'), timeOf('down')];
+  return startNs === undefined || endNs === undefined ? undefined : endNs - startNs;
 }
 
 /** Faults block the clients for much of a trial, so its mean throughput says little. */

@@ -26,7 +26,7 @@ import { outcomeLines } from '../outcome/render.ts';
 import { type ExperimentControl, sendNote, sendProgress } from '../control.ts';
 import { listScenarios } from './scenarios/index.ts';
 import { listRounds } from './trial-rounds.ts';
-import { findScenarioObstacle } from './trial-source.ts';
+import { findScenarioObstacle } from './means.ts';
 import { describeOmittedWorkloads, listUndrawnFaults } from './untested.ts';
 import { countInjectedFaults } from './coverage.ts';
 import { LARGE_SHARE_SETTING } from '../../contracts/workload.ts';

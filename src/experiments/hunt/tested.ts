@@ -15,13 +15,13 @@ import {
 } from '../../results/storage-coverage.ts';
 import type { HuntResult, LoggedTrial, ScenarioTurn, UntestedFault } from './result.ts';
 import { HUNT_SCENARIOS, listScenarios } from './scenarios/index.ts';
-import { findScenarioObstacle, type TrialSourceOptions } from './trial-source.ts';
+import { findScenarioObstacle, type MeansOptions } from './means.ts';
 import { listRounds } from './trial-rounds.ts';
 import type { Trial, TrialResult } from './trial.ts';
 import { listUndrawnFaults, listUsableKinds } from './untested.ts';
 
 /** A trial passes if one fault of each kind shows its evidence, so the others may have had no effect. */
-function selectEffectiveFaults(
+export function selectEffectiveFaults(
   faults: readonly FaultRecord[],
   record: LoadedRunDirectory | undefined,
 ): readonly InjectedFault[] {
@@ -31,8 +31,19 @@ function selectEffectiveFaults(
     .filter((one) => !hasMissedData(one, record?.gateFailures ?? []));
 }
 
-/** Judges each scenario that started by its own faults. */
+/** Judges each scenario that started. One of its rounds must have reached the goal. */
 export function judgeScenarios(
+  trial: Trial,
+  record: LoadedRunDirectory | undefined,
+): readonly ScenarioTurn[] {
+  return Array.from(
+    Map.groupBy(judgeScenarioRounds(trial, record), ({ name }) => name),
+    ([name, own]) => ({ name, hasReachedGoal: own.some((one) => one.hasReachedGoal) }),
+  );
+}
+
+/** Judges each round of a scenario that started by its own faults. */
+export function judgeScenarioRounds(
   trial: Trial,
   record: LoadedRunDirectory | undefined,
 ): readonly ScenarioTurn[] {
@@ -93,8 +104,11 @@ export class PassedTrials {
 
   summarize(
     trialLog: readonly LoggedTrial[],
-    options: TrialSourceOptions,
-    storageObstacle: string | undefined,
+    options: MeansOptions,
+    {
+      storageObstacle,
+      failsOver,
+    }: { readonly storageObstacle: string | undefined; readonly failsOver: boolean | undefined },
   ): Required<
     Pick<
       HuntResult,
@@ -115,7 +129,7 @@ export class PassedTrials {
       const reached = own.filter(
         ({ exit, hasReachedGoal }) => exit === EXIT.pass && hasReachedGoal,
       );
-      const obstacle = findScenarioObstacle(scenario, options) ?? null;
+      const obstacle = findScenarioObstacle(scenario, options, failsOver) ?? null;
       const { name } = scenario;
       const wasInterrupted = this.#interrupted.has(name);
       const isUnobservable =

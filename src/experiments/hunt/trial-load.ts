@@ -88,7 +88,7 @@ export function drawLoad(
     least * mix.length,
     load === 'open' ? Math.max(...rates) : random.pick(rates),
   );
-  const most = OPEN_LOOP_THROUGHPUT_SHARE * (profile.okPerSecond ?? Infinity);
+  const most = OPEN_LOOP_THROUGHPUT_SHARE * (profile.measurements.okPerSecond ?? Infinity);
   const rate = Math.max(least, Math.min(wanted, Math.round(most)));
   return { concurrency: String(clients), rate: `${rate}/s` };
 }

@@ -7,7 +7,7 @@ import type { Trial } from './trial.ts';
 
 /** One round of a trial that has run. */
 export interface PerformedRound {
-  /** Undefined for a dense round. */
+  /** The scenario or `QUICK_ROUND`; undefined for a dense round. */
   readonly scenario: string | undefined;
   /** The faults of the round, as if they began a trial. */
   readonly planned: readonly TrialFault[];
@@ -47,6 +47,7 @@ export function detachRound(faults: readonly TrialFault[]): readonly TrialFault[
       ...fault
     }) => ({
       ...fault,
+      ...(fault.recovery?.tested && { recovery: {} }),
       atNs: fault.atNs - shiftNs,
     }),
   );

@@ -5,7 +5,9 @@ import { isWorkloadSetting } from '../run/load-flags.ts';
 import { readLocalRelease } from '../run/named-version.ts';
 import type { RunConfig } from '../run/options.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
-import type { DrawnRounds } from './rounds.ts';
+import type { DrawnRounds } from './round-chain.ts';
+import type { WorkloadChoice } from './space.ts';
+import type { TurnKey, Turns } from './turns.ts';
 import type { WorkloadMix } from './workload-rotation.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 import type { Workload } from '../../contracts/workload.ts';
@@ -21,23 +23,9 @@ const OPTIONAL_SETTINGS_PROBABILITY = 0.45;
 /** An election timeout should span ten round trips, and its randomization may double it. */
 const ELECTION_ROUND_TRIPS_MIN = 20;
 
-/** Remembers the optional settings that each workload has had, so that it has all of them within two turns. */
-export class SettingTurns {
-  readonly #groupsByWorkload = new Map<string, Set<Settings>>();
-
-  isOverdue(mix: WorkloadMix, group: Settings): boolean {
-    return mix.some(
-      ({ config }) => this.#groupsByWorkload.get(config.workload.name)?.has(group) === false,
-    );
-  }
-
-  record(mix: WorkloadMix, groups: readonly Settings[]): void {
-    for (const { name } of mix.map(({ config }) => config.workload))
-      this.#groupsByWorkload.set(
-        name,
-        new Set([...(this.#groupsByWorkload.get(name) ?? []), ...groups]),
-      );
-  }
+/** A workload has had each group of optional settings after two turns. The group `{}` counts its turns. */
+function settingKey({ config }: WorkloadChoice, group: Settings): TurnKey {
+  return ['variants', `${config.workload.name} ${JSON.stringify(group)}`];
 }
 
 /** Running nodes have their own settings. */
@@ -92,7 +80,7 @@ function keepsLeasePromise(
 }
 
 /**
- * Returns the values of `--set` for a trial.
+ * Returns the values of `--set` for a trial, and the turns that they take.
  *
  * @param trial - undefined for the first trial, which keeps the default read share and draws no optional setting
  * @param workloads - all workloads of the hunt
@@ -100,10 +88,10 @@ function keepsLeasePromise(
 export function drawSettings(
   mix: WorkloadMix,
   given: ReplayOptions,
-  trial: (DrawnRounds & { readonly rate: number; readonly turns: SettingTurns }) | undefined,
+  trial: (DrawnRounds & { readonly rate: number; readonly turns: Turns }) | undefined,
   random: SeededRandomGenerator,
   workloads: readonly Workload[],
-): readonly string[] {
+): { readonly set: readonly string[]; readonly turns: readonly TurnKey[] } {
   const { config } = mix[0];
   const { target, clusterKind } = config;
   const common = findCommonSettings(config);
@@ -111,11 +99,15 @@ export function drawSettings(
   const isWriting = trial?.isWriting === true;
   // One of the groups may make snapshots frequent, but Gong cannot know which.
   const probability = isWriting && trial.hasClassic ? 1 : OPTIONAL_SETTINGS_PROBABILITY;
+  const hasHad = (one: WorkloadChoice, group: Settings): boolean =>
+    (trial?.turns.count(settingKey(one, group)) ?? 0) > 0;
+  const isOverdue = (group: Settings): boolean =>
+    mix.some((one) => hasHad(one, {}) && !hasHad(one, group));
   const drawn = (trial === undefined || !clusterKind.startsNodes ? [] : sometimes)
     // A variation of the common settings may not suit the user's values.
     .filter((group) => Object.keys(group).every((name) => name in always === name in common))
-    .filter((group) => random.float() < probability || trial?.turns.isOverdue(mix, group) === true);
-  trial?.turns.record(mix, drawn);
+    .filter((group) => random.float() < probability || isOverdue(group));
+  const turns = trial && sometimes.length > 0 ? [{}, ...drawn] : [];
   const groups = drawn
     .map((group) => withoutUserSettings(config, group))
     .filter((group) => mix.every((one) => keepsLeasePromise(one.config, group)));
@@ -133,10 +125,13 @@ export function drawSettings(
     ...(given.set ?? []).map(splitSetting),
   ]);
   const all = Array.from(settings, ([name, value]) => `${name}=${value}`);
-  return selectSettings(
-    all,
-    mix.map((one) => one.config),
-  );
+  return {
+    set: selectSettings(
+      all,
+      mix.map((one) => one.config),
+    ),
+    turns: turns.flatMap((group) => mix.map((one) => settingKey(one, group))),
+  };
 }
 
 function drawWorkloadSettings(mix: WorkloadMix, random: SeededRandomGenerator): Settings {

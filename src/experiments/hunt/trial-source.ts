@@ -1,192 +1,124 @@
-import { lookUpEffects } from '../../../nemesis/index.ts';
-import { leaseTtlNs } from '../../../workloads/lease.ts';
-import { wasFaultInjected } from '../../analysis/anomalies/excuses.ts';
-import { needsOf } from '../../analysis/checks/table.ts';
-import { nameNodes } from '../../clusters/launch-request.ts';
-import type { FaultRecord } from '../../contracts/fault-record.ts';
-import { listReplaceableNodes } from '../../harness/faults/goal.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, parseDuration, SECOND } from '../../lib/duration.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
-import { assignRoles, listBackendRoles } from '../../lib/roles.ts';
 import { parseClusterLog } from '../../results/cluster-log.ts';
-import { readRunSites, type RunSites } from '../../results/storage-coverage.ts';
+import { readRunSites } from '../../results/storage-coverage.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
-import { hasFixedPrimary } from '../run/audit-plan.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
-import { AuditShare } from './audit-share.ts';
-import { CONTENDED_ROUNDS, ContentionTurns } from './contention.ts';
-import { type DrawnRounds, type RoundRequest, RoundPlanner } from './rounds.ts';
-import {
-  DEFAULT_FAULTS_AT_ONCE,
-  faultTimeUnitNs,
-  isKill,
-  isPartition,
-  isPause,
-  needsFilter,
-  type ScheduleLimits,
-} from './schedules.ts';
-import { ScheduleSearch } from './search.ts';
-import { addTestedPoints } from './site-memory.ts';
-import type { ClusterChoice, JobLimits, SearchSpace, WorkloadChoice } from './space.ts';
+import { describeMeans, dropExcusingFaults, type MeansOptions } from './means.ts';
+import { listPerformedTurns, listPlannedTurns } from './performed-turns.ts';
+import { chainRounds, type DrawnRounds } from './round-chain.ts';
+import { drawScenarioRound, type Round, type RoundRequest } from './rounds.ts';
 import { leaseSteps } from './scenarios/clock-step.ts';
+import { deposedLeader } from './scenarios/deposed-leader.ts';
 import { listScenarios, orderScenarios } from './scenarios/index.ts';
-import type { HuntScenario, ScenarioMeans } from './scenarios/scenario.ts';
+import type { ScenarioMeans } from './scenarios/scenario.ts';
+import { DEFAULT_FAULTS_AT_ONCE, faultTimeUnitNs, needsFilter } from './schedules.ts';
+import { ScheduleSearch } from './search.ts';
+import {
+  addTestedPoints,
+  hasUntestedSites,
+  rememberSites,
+  type SiteMemory,
+} from './site-memory.ts';
+import type { ClusterChoice, JobLimits, WorkloadChoice } from './space.ts';
 import { listClusterStates } from './states.ts';
 import { StoreProfile } from './store-profile.ts';
+import { type Claim, TimeShares } from './time-shares.ts';
 import {
-  chooseContendedLoad,
-  drawClientOptions,
-  drawKeyOperations,
-  drawLoad,
-} from './trial-load.ts';
+  contentionKey,
+  DENSE_TRIALS,
+  FAILOVER_PROBE,
+  type HuntState,
+  modeKey,
+  prefersScenarios,
+  QUICK,
+  STORAGE_TRIALS,
+  TRIAL_KINDS,
+  type TrialKind,
+} from './trial-kinds.ts';
+import { drawClientOptions } from './trial-load.ts';
+import { drawTrialOptions, type TrialDraft } from './trial-options.ts';
 import { listRounds } from './trial-rounds.ts';
-import {
-  countRetainedWrites,
-  drawSettings,
-  findCommonSettings,
-  SettingTurns,
-  WRITING_READ_SHARE,
-} from './trial-settings.ts';
-import {
-  durationForFaults,
-  type Trial,
-  TRIAL_WITHOUT_FAULTS_NS,
-  type TrialResult,
-} from './trial.ts';
-import { hasMarkers, type WorkloadMix, WorkloadRotation } from './workload-rotation.ts';
+import { findCommonSettings, WRITING_READ_SHARE } from './trial-settings.ts';
+import { type Trial, TRIAL_WITHOUT_FAULTS_NS, type TrialResult } from './trial.ts';
+import { NO_TURNS, type TurnRecord } from './turn-record.ts';
+import { type TakenTurn, type TurnKey, Turns } from './turns.ts';
+import { drawWorkloadMix, type WorkloadMix } from './workload-rotation.ts';
 
-/** The time for the faults of a trial. */
-const TRIAL_LENGTH = { units: 25, leastNs: 30 * SECOND, mostNs: 120 * SECOND };
+/** The time for the faults of a trial grows with the failover time up to this limit. */
+const TRIAL_LENGTH_NS_MAX = 120 * SECOND;
 /** A trial takes the rest of the budget if that is at most this multiple of its length. */
 const LAST_TRIAL_LENGTHS_MAX = 1.35;
 /** Scenarios scale their times to at least this failover time, which probes can still resolve. */
 const SCENARIO_FAILOVER_NS_MIN = 200 * MILLISECOND;
-/** A single node waits for the first cycle of scenarios for at most this long. */
-const SINGLE_NODE_DELAY_NS_MAX = 120 * SECOND;
 /** A restart of a heavy target takes longer than its failover. */
 const HEAVY_TARGET_UNIT_NS = 3 * SECOND;
+/**
+ * The additions to a trial, and the time that they get for each second of faults. Only a long period
+ * without faults lets timers expire, and shows a stall that starts late.
+ */
+const ADDITIONS = { audit: 0.25, 'quiet end': 0.06 };
 
-export interface TrialSourceOptions extends Partial<Pick<ScheduleLimits, 'faultDuration'>> {
-  readonly space: SearchSpace;
+export interface TrialSourceOptions extends MeansOptions {
   readonly seed: string;
   /** The user's options, which every trial uses. */
   readonly options: ReplayOptions;
-  readonly faultsAtOnce?: number | undefined;
   readonly budgetNs: number;
   readonly jobs: JobLimits;
+  /** The record of the hunts that this one continues. */
+  readonly turns?: TurnRecord | undefined;
+  /** Lets the hunts that continue one record start at different places; see `Turns`. */
+  readonly turnOffset?: number | undefined;
 }
 
-type CommonOptions = Pick<TrialSourceOptions, 'space' | 'faultsAtOnce' | 'faultDuration'>;
-
-function mustNotOverlap({ faults }: ClusterChoice, { faultsAtOnce }: CommonOptions): boolean {
-  if (faultsAtOnce !== undefined) return faultsAtOnce === 1;
-  return faults.some(({ isRestricted }) => isRestricted);
+/** A kind of trial that has something to do. */
+interface Candidate extends Claim {
+  readonly kind: TrialKind;
+  readonly cluster: ClusterChoice;
+  readonly state: HuntState;
 }
 
-/** Returns the named faults that an audit can use. A crash point allows the kill that it counts as. */
-function listAuditFaults(named: string, { faults }: ClusterChoice): string {
-  const canUse = faults.some((one) => isPartition(one) || isPause(one) || isKill(one));
-  const crashes = faults.filter(
-    ({ requires, isBeforeLoad }) => requires === 'storage' && !isBeforeLoad,
-  );
-  const kills = new Set(crashes.flatMap(({ countsAs }) => countsAs ?? []));
-  return [...(canUse ? [named] : []), ...kills].join(',') || 'none';
+/** The turns of a trial that has not ended. Those in `certain` do not depend on its rounds. */
+interface PlannedTurns {
+  readonly kind: TrialKind;
+  readonly taken: readonly TakenTurn[];
+  readonly certain: readonly TurnKey[];
 }
 
-/** The user may have named only some faults because the store does not survive the others. */
-function toAuditOptions(
-  audit: boolean,
-  { nemesis }: SearchSpace,
-  cluster: ClusterChoice,
-): ReplayOptions {
-  const isLimited = audit && nemesis !== undefined;
-  return { audit, ...(isLimited && { auditFaults: listAuditFaults(nemesis, cluster) }) };
-}
-
-function countReplaceableNodes(target: SearchSpace['base']['target'], count: number): number {
-  const nodes = nameNodes(count, target.servers);
-  const roles = assignRoles(target.roles, { nodes });
-  return listReplaceableNodes({ voters: nodes, roles }).length;
-}
-
-function measureLeaseNs(workloads: readonly WorkloadChoice[]): number | undefined {
-  const { config } = workloads.find((one) => needsOf(one.config.workload).needsLeaseTerms) ?? {};
-  if (config?.promise.leases === undefined) return undefined;
-  return leaseTtlNs(config.load) + config.promise.leases.toleranceNs;
-}
-
-function describeMeans(
-  cluster: ClusterChoice,
-  options: CommonOptions,
-  workloads: readonly WorkloadChoice[] = [],
-): ScenarioMeans {
-  return {
-    leaseNs: measureLeaseNs(workloads),
-    ...cluster,
-    // A delay of all links would overlap every other fault.
-    ...(options.faultsAtOnce === 1 && { delayKind: undefined }),
-    replaceableNodes: countReplaceableNodes(options.space.base.target, cluster.nodes),
-    hasLeader: options.space.base.target.hasLeader === true,
-    hasFixedPrimary: hasFixedPrimary(options.space.base.target),
-    mayOverlap: !mustNotOverlap(cluster, options),
-    backends: listBackendRoles(options.space.base.target.roles),
-    isService: options.space.base.target.servers !== undefined,
-    retainedWrites: countRetainedWrites(options.space.base),
-  };
-}
-
-/** Returns why the hunt cannot use a scenario, if it cannot. */
-export function findScenarioObstacle(
-  scenario: HuntScenario,
-  options: CommonOptions,
-): string | undefined {
-  const cluster = defined(options.space.clusters[0], 'no cluster');
-  const missing = scenario.findMissingMeans(
-    describeMeans(cluster, options, options.space.workloads.flat()),
-  );
-  if (missing !== undefined) return `needs ${missing}`;
-  return options.faultDuration && 'omit --fault-duration';
-}
-
-/** Draws the trials of a hunt, and adapts to the results of earlier ones. */
+/** Draws the trials of a hunt from `TRIAL_KINDS`, and adapts to the results of earlier ones. */
 export class TrialSource {
   readonly #options: TrialSourceOptions;
-  readonly #search = new ScheduleSearch();
+  readonly #earlier: TurnRecord;
+  readonly #search: ScheduleSearch;
   readonly #profile: StoreProfile;
-  readonly #rounds: RoundPlanner;
-  /** A single node has its own cycle of scenarios, because no replica hides a write that it loses. */
-  readonly #singleNodeRounds: RoundPlanner;
-  readonly #settings = new SettingTurns();
-  readonly #workloads: WorkloadRotation;
-  readonly #contention: ContentionTurns;
-  readonly #audits: AuditShare;
-  /** The sites of the trials that ran under the system call filter. */
-  readonly #sites: RunSites[] = [];
+  readonly #turns: Turns;
+  readonly #shares: TimeShares;
+  readonly #planned = new WeakMap<Trial, PlannedTurns>();
   readonly #provenKinds = new Set<string>();
-  /** Each cluster is used once before any repeats. */
-  #clusters: ClusterChoice[] = [];
+  #sites: SiteMemory;
+  /** The trials under the system call filter that found sites, found none, and did not start. */
+  readonly #filtered = { withSites: 0, withoutSites: 0, unstarted: 0 };
   /** Whether a single node has shown that it cannot serve. */
   #needsPeers = false;
-  #hasTriedSingleNode = false;
-  #filteredStartFailures = 0;
   #drawn = 0;
-  /** Contended trials alternate with the others, so the number of a trial cannot select half of those. */
-  #omitsExcusingFaults = false;
 
   constructor(options: TrialSourceOptions) {
+    const { turns: earlier = NO_TURNS, turnOffset, space } = options;
+    const { target, explicitSettings } = space.base;
+    const settings = target.resolveSettings({
+      ...findCommonSettings(space.base),
+      ...explicitSettings,
+    });
     this.#options = options;
-    this.#profile = new StoreProfile(this.#declaredFailoverNs());
-    const { base } = options.space;
-    const usable = listScenarios(base).filter((one) => !findScenarioObstacle(one, options));
-    const scenarios = orderScenarios(usable, countRetainedWrites(base));
-    this.#rounds = new RoundPlanner(scenarios, this.#search);
-    this.#singleNodeRounds = new RoundPlanner(scenarios, this.#search);
-    const clients =
-      options.options.concurrency === undefined ? undefined : options.space.base.load.concurrency;
-    this.#workloads = new WorkloadRotation(options.space, clients);
-    this.#contention = new ContentionTurns(options.space, clients);
-    this.#audits = new AuditShare(options.budgetNs * options.jobs.min);
+    this.#earlier = earlier;
+    this.#profile = new StoreProfile(target.electionTimeoutNsMax?.(settings), earlier.store);
+    this.#turns = new Turns(earlier, turnOffset);
+    this.#shares = new TimeShares(earlier.creditsNs);
+    this.#sites = earlier.sites;
+    // Consecutive dense rounds take the kinds of fault in turn.
+    this.#search = new ScheduleSearch(3 * this.#turns.count(['trials', DENSE_TRIALS.name]));
   }
 
   /** The measured time from a fault on the leader to the next election. */
@@ -194,162 +126,277 @@ export class TrialSource {
     return this.#profile.failoverNs;
   }
 
+  /** See `ScenarioMeans.failsOver`. */
+  get failsOver(): boolean | undefined {
+    return this.#options.space.base.target.hasLeader === true ? undefined : this.#profile.failsOver;
+  }
+
   /** Why storage faults cannot test the store, if the trials have shown that. */
   get storageObstacle(): string | undefined {
-    if (this.#sites.some(({ sites }) => sites.length > 0)) return undefined;
-    if (this.#sites.length > 0) return 'the store changed no file below its data directory';
-    return this.#filteredStartFailures > 1
-      ? 'the store does not start under the system call filter'
-      : undefined;
+    const { withSites, withoutSites, unstarted } = this.#filtered;
+    if (withSites > 0) return undefined;
+    if (withoutSites > 0) return 'the store changed no file below its data directory';
+    return unstarted > 1 ? 'the store does not start under the system call filter' : undefined;
   }
 
   get stateCount(): number {
     return this.#search.stateCount;
   }
 
+  /** @param searchNs - the search time of this hunt so far */
+  toRecord(searchNs: number): TurnRecord {
+    return {
+      ...this.#turns.toRecord(),
+      searchNs: this.#earlier.searchNs + searchNs,
+      creditsNs: this.#shares.creditsNs,
+      sites: this.#sites,
+      store: this.#profile.measurements,
+    };
+  }
+
   /** @param leftNs - the rest of the budget; a trial may need more to fit one fault */
   drawTrial(leftNs: number): Trial {
-    const { space, options } = this.#options;
-    const number = ++this.#drawn;
-    const seed = `${this.#options.seed}-${number}`;
+    const seed = `${this.#options.seed}-${++this.#drawn}`;
     const random = makeRandom(seed).fork('trial');
-    const isFirst = number === 1;
-    const defaultCluster = this.#dropFutileFaults(defined(space.clusters[0], 'no cluster'));
-    const elapsedNs = this.#options.budgetNs - leftNs;
-    const contended = isFirst ? undefined : this.#contention.draw(elapsedNs, leftNs, random);
-    if (contended !== undefined)
-      return this.#planContendedTrial(contended, defaultCluster, seed, random);
-    const defaultMeans = describeMeans(defaultCluster, this.#options);
-    const isNewCycle = this.#rounds.renewAgenda(defaultMeans, random);
-    const sized = (isFirst ? undefined : this.#drawCluster(leftNs, random)) ?? defaultCluster;
-    const planner = this.#findPlanner(sized.nodes);
-    const means = planner === this.#rounds ? defaultMeans : describeMeans(sized, this.#options);
-    if (planner !== this.#rounds) planner.renewAgenda(means, random);
-    const purpose = planner.isWritingNext(means) ? 'writes' : 'any';
-    const mix = this.#workloads.draw(isFirst ? 'calibration' : purpose, random);
-    this.#omitsExcusingFaults = !this.#omitsExcusingFaults;
-    const cluster = this.#omitsExcusingFaults ? dropExcusingFaults(sized, mix) : sized;
-    const { progressTimeout, ...client } = drawClientOptions(this.#profile, mix, isFirst, random);
-    // Only a long period without faults lets timers expire, and shows a stall that starts late.
-    const stallNs = (parseDuration(progressTimeout ?? '') ?? 0) + SECOND;
-    const isQuiet = isNewCycle && this.#rounds.cycle % 2 === 1 && leftNs > 3 * stallNs;
-    const quietNs = isQuiet && !isFirst ? stallNs : 0;
-    const auditNs = this.#audits.measuredNs ?? (2 * cluster.nodes + 1) * (this.#unitNs + SECOND);
-    const request = this.#describeRounds(cluster, mix, leftNs, quietNs);
-    const drawnRounds = planner.draw(
-      { ...request, auditNs: options.audit === false ? 0 : auditNs },
-      random,
+    const candidates = this.#listCandidates(leftNs, random);
+    const shared = candidates.filter(({ share }) => share !== QUICK);
+    const quick = candidates.filter(({ share }) => share === QUICK);
+    for (const candidate of [...quick, ...this.#shares.order(shared, this.#scale(DENSE_TRIALS))]) {
+      const draft = this.#draft(candidate, { seed, leftNs, random });
+      if (draft === undefined) continue;
+      if (candidate.share !== QUICK)
+        this.#shares.spend(shared, candidate.name, draft.rounds.lengthNs);
+      return this.#complete(candidate, draft, random);
+    }
+    throw new Error('no kind of trial is usable');
+  }
+
+  #listCandidates(leftNs: number, random: SeededRandomGenerator): readonly Candidate[] {
+    const { space, budgetNs } = this.#options;
+    const searchNs = this.#earlier.searchNs + Math.max(0, budgetNs - leftNs);
+    const standard = defined(space.clusters[0], 'no cluster');
+    const single = space.clusters.find(({ nodes }) => nodes === 1 && standard.nodes > 1);
+    // The scenarios have their first turns in the default cluster.
+    const isSizeOpen = searchNs > 0 && !prefersScenarios(this.#describeState(standard, false));
+    const sized = random.pick(space.clusters.filter((one) => one !== single));
+    return TRIAL_KINDS.flatMap((kind) => {
+      const { name, isSingleNode = false, notBeforeNs = 0 } = kind;
+      const alone = this.#needsPeers ? undefined : single;
+      const mayVary = isSizeOpen && this.#turns.count(['trials', name]) > 0;
+      const chosen = isSingleNode ? alone : mayVary ? sized : standard;
+      if (chosen === undefined || searchNs < notBeforeNs) return [];
+      const cluster = this.#dropFutileFaults(chosen);
+      const state = this.#describeState(cluster, isSingleNode);
+      const share = kind.share(state);
+      return share > 0 ? { name, share, kind, cluster, state } : [];
+    });
+  }
+
+  #describeState(cluster: ClusterChoice, isSingleNode: boolean): HuntState {
+    const { space, faultDuration } = this.#options;
+    const configs = space.workloads.flat().map(({ config }) => config);
+    const means = this.#describeMeans(cluster);
+    const usable = listScenarios(space.base).filter(
+      (one) => faultDuration === undefined && one.findMissingMeans(means) === undefined,
     );
-    const { faults, isExact, rounds, needsAudit: isUrgent } = drawnRounds;
-    const lengthNs = faults.length === 0 ? TRIAL_WITHOUT_FAULTS_NS : drawnRounds.lengthNs + quietNs;
-    // The scenarios of the first cycle go before a further audit.
-    const isDeferred = planner.prefersScenarios(means);
-    const hasTime = isUrgent || (!isDeferred && lengthNs + auditNs <= leftNs);
-    const audit =
-      options.audit ??
-      this.#audits.admit({ seed, lengthNs, auditNs: hasTime ? auditNs : Infinity, isUrgent });
-    const load = isFirst || (isQuiet && drawnRounds.load === 'any') ? 'closed' : drawnRounds.load;
-    const sessions = options.sessions ?? client.sessions;
-    const drawn: ReplayOptions = {
-      ...(space.base.clusterKind.startsNodes && { nodes: String(cluster.nodes) }),
-      ...client,
-      duration: durationForFaults(faults, { audit }, faults.length === 0 ? lengthNs : quietNs),
-      ...drawLoad(this.#profile, { nodes: cluster.nodes, sessions }, mix, load, random),
-      ...(!isFirst && mix.some(hasMarkers) && { keyOps: drawKeyOperations(mix, load, random) }),
-      ...(options.protocolChecks !== false && progressTimeout && { progressTimeout }),
-      ...toAuditOptions(audit, space, cluster),
-    };
     return {
-      options: this.#completeOptions(
-        { ...drawn, seed },
+      turns: this.#turns,
+      means,
+      scenarios: orderScenarios(usable, means),
+      isSingleNode,
+      readModes: [...new Set(configs.map(({ readMode }) => readMode))],
+      workloads: configs.map(({ workload }) => workload.name),
+      hasUntestedSites: hasUntestedSites(this.#sites),
+      hasOwnTimes: faultDuration === undefined,
+    };
+  }
+
+  #describeMeans(cluster: ClusterChoice, mix?: WorkloadMix): ScenarioMeans {
+    return { ...describeMeans(cluster, this.#options, mix), failsOver: this.failsOver };
+  }
+
+  /** Returns undefined if the kind has no round that fits the rest of the budget. */
+  #draft(
+    candidate: Candidate,
+    { seed, leftNs, random }: { seed: string; leftNs: number; random: SeededRandomGenerator },
+  ): TrialDraft | undefined {
+    const { kind, state, share } = candidate;
+    const { options, space } = this.#options;
+    const isFirst = this.#drawn === 1 && this.#earlier.searchNs === 0;
+    const turn = this.#turns.count(['trials', kind.name]);
+    const mix = this.#drawMix(candidate, isFirst, random);
+    const client = drawClientOptions(this.#profile, mix, isFirst, random);
+    if (kind.purpose === 'contention') {
+      const { lengthNs } = kind;
+      const rounds = { ...WITHOUT_FAULTS, load: 'writes', isWriting: true, lengthNs } as const;
+      const own = {
+        purpose: 'contention',
+        audit: options.audit ?? false,
+        quietNs: lengthNs,
+      } as const;
+      return leftNs < lengthNs ? undefined : { ...candidate, ...own, seed, mix, client, rounds };
+    }
+    const stallNs = (parseDuration(client.progressTimeout ?? '') ?? 0) + SECOND;
+    const isQuiet =
+      kind === DENSE_TRIALS &&
+      leftNs > 3 * stallNs &&
+      this.#shares.creditNs('quiet end') >= stallNs;
+    // Every second trial of a kind omits the faults that activate an excuse, if it has others.
+    const omitsExcuses = share !== QUICK && turn % 2 === 0;
+    const clusters = [
+      ...(omitsExcuses ? [dropExcusingFaults(candidate.cluster, mix)] : []),
+      candidate.cluster,
+    ];
+    for (const cluster of clusters) {
+      // The first trial must reach every node, however short the budget is.
+      const timeNs = isFirst
+        ? Math.max(leftNs, 2 * kind.lengthNs)
+        : leftNs - (isQuiet ? stallNs : 0);
+      const request = { ...this.#describeRounds(kind, cluster, mix, timeNs), turn, random };
+      const drawn = kind.draw(request, state);
+      if (drawn.length === 0 && (kind !== DENSE_TRIALS || cluster !== candidate.cluster)) continue;
+      const rounds = chainRounds(isFirst ? drawn : this.#addLeaseSteps(drawn, request), {
+        context: request.context,
+        leftNs,
+        areFaultsNamed: space.nemesis !== undefined,
+        provenKinds: this.#provenKinds,
+      });
+      const hasFaults = rounds.faults.length > 0;
+      const quietNs = !hasFaults ? TRIAL_WITHOUT_FAULTS_NS : isQuiet ? stallNs : 0;
+      const { auditNs } = request;
+      // The first turns of the scenarios go before a further audit.
+      const isAuditDue =
+        share !== QUICK &&
+        !prefersScenarios(state) &&
+        rounds.lengthNs + quietNs + auditNs <= leftNs &&
+        this.#shares.creditNs('audit') >= auditNs;
+      const audit = options.audit ?? (rounds.needsAudit || isAuditDue);
+      const purpose = isFirst ? 'calibration' : 'faults';
+      const lengthNs = hasFaults ? rounds.lengthNs : quietNs;
+      for (const [name, part] of Object.entries(ADDITIONS)) this.#shares.add(name, part * lengthNs);
+      if (audit) this.#shares.add('audit', -auditNs);
+      if (isQuiet) this.#shares.add('quiet end', -stallNs);
+      return {
+        seed,
+        cluster,
         mix,
-        isFirst ? undefined : drawnRounds,
-        random,
-      ),
+        client,
+        rounds: { ...rounds, lengthNs },
+        purpose,
+        audit,
+        quietNs,
+      };
+    }
+    return undefined;
+  }
+
+  #drawMix(
+    { kind, state }: Candidate,
+    isFirst: boolean,
+    random: SeededRandomGenerator,
+  ): WorkloadMix {
+    const { space, options } = this.#options;
+    const turns = this.#turns;
+    const subject = kind.findSubject(state);
+    const modes = turns.order(state.readModes, (mode) => modeKey('trials', mode));
+    const [readMode = ''] = isFirst
+      ? state.readModes
+      : turns.order(modes, (mode) => modeKey(subject, mode));
+    // Every second trial of a kind that needs many writes has the other workloads too.
+    const isPlain = kind.purpose === 'writes' && turns.count(['trials', kind.name]) % 2 === 0;
+    const request = {
+      purpose: isFirst ? 'calibration' : isPlain ? 'writes' : 'any',
+      readMode,
+      clients: options.concurrency === undefined ? undefined : space.base.load.concurrency,
+      order: (choices: readonly WorkloadChoice[]) =>
+        turns.order(choices, (one) => workloadKey(kind, one)),
+    } as const;
+    return drawWorkloadMix(space, request, random);
+  }
+
+  /** The workload `lease` needs its scenario in every trial. */
+  #addLeaseSteps(rounds: readonly Round[], request: RoundRequest): readonly Round[] {
+    const { space, faultDuration } = this.#options;
+    const isUsable =
+      faultDuration === undefined &&
+      listScenarios(space.base).includes(leaseSteps) &&
+      leaseSteps.findMissingMeans(request.context) === undefined;
+    const steps = isUsable
+      ? drawScenarioRound(leaseSteps, request, { turn: 0, isPlain: true })
+      : undefined;
+    return steps !== undefined && steps.isExact === (rounds[0] ?? steps).isExact
+      ? [steps, ...rounds]
+      : rounds;
+  }
+
+  /** Takes the turns of a trial. */
+  #complete({ kind, state }: Candidate, draft: TrialDraft, random: SeededRandomGenerator): Trial {
+    const context = { ...this.#options, profile: this.#profile, turns: this.#turns };
+    const { options, turns: ofSettings } = drawTrialOptions(draft, context, random);
+    const { faults, isExact, rounds = [] } = draft.rounds;
+    const trial = {
+      kind: kind.name,
+      options,
       faults: addTestedPoints(faults, this.#sites),
       isExact,
       rounds,
+      ...(draft.purpose === 'contention' && { isContended: true }),
     };
-  }
-
-  #planContendedTrial(
-    mix: WorkloadMix,
-    cluster: ClusterChoice,
-    seed: string,
-    random: SeededRandomGenerator,
-  ): Trial {
-    const { space, options: given } = this.#options;
-    const { faults, isExact, rounds, lengthNs } = CONTENDED_ROUNDS;
-    const { progressTimeout: _, ...client } = drawClientOptions(this.#profile, mix, false, random);
-    const drawn = {
-      ...(space.base.clusterKind.startsNodes && { nodes: String(cluster.nodes) }),
-      ...client,
-      ...chooseContendedLoad(mix),
-      duration: durationForFaults(faults, {}, lengthNs),
-      ...toAuditOptions(given.audit ?? false, space, cluster),
-      seed,
-    };
-    const options = this.#completeOptions(drawn, mix, CONTENDED_ROUNDS, random);
-    return { options, faults, isExact, rounds, isContended: true };
-  }
-
-  /**
-   * Adds the settings and the user's options.
-   *
-   * @param rounds - undefined for the first trial
-   */
-  #completeOptions(
-    drawn: ReplayOptions & { readonly seed: string },
-    mix: WorkloadMix,
-    rounds: DrawnRounds | undefined,
-    random: SeededRandomGenerator,
-  ): ReplayOptions {
-    const { options } = this.#options;
-    const rate = Number.parseFloat(options.rate ?? drawn.rate ?? 'Infinity');
-    const later = rounds && { ...rounds, rate, turns: this.#settings };
-    const workloads = this.#options.space.workloads.flat().map(({ config }) => config.workload);
-    const set = drawSettings(mix, options, later, random, workloads);
-    const { set: _given, ...fixed } = options;
-    const { seed, ...others } = drawn;
-    return { ...others, ...fixed, ...(set.length > 0 && { set }), seed };
+    const { readMode } = draft.mix[0].config;
+    const isProbe = (subject: string): boolean =>
+      subject === deposedLeader.name && !state.means.hasLeader && state.means.failsOver !== true;
+    const subjects = new Set([
+      'trials',
+      kind.findSubject(state),
+      ...rounds.flatMap((name) => name ?? []),
+    ]);
+    const certain: TurnKey[] = [
+      ['trials', kind.name],
+      ...Array.from(subjects, (one) => (isProbe(one) ? FAILOVER_PROBE : modeKey(one, readMode))),
+      ...draft.mix.map((one) => workloadKey(kind, one)),
+      ...ofSettings,
+    ];
+    const taken = this.#turns.take([...certain, ...listPlannedTurns(trial, state)]);
+    this.#planned.set(trial, { kind, taken, certain });
+    return trial;
   }
 
   /** Records the result of a trial, and returns the number of new cluster states. */
-  learn(trial: Trial, { record, exit, workloads }: TrialResult): number {
+  learn(trial: Trial, result: TrialResult): number {
+    const { record, exit, workloads } = result;
     const { options } = trial;
-    const events = record === undefined ? [] : parseClusterLog(record.paths.cluster);
-    this.#audits.learn(options.seed, events);
-    const hasResult = ['passed', 'failed'].includes(classifyRunExit(exit));
-    this.#needsPeers ||= options.nodes === '1' && !hasResult;
+    const { kind, taken, certain } = defined(this.#planned.get(trial), 'the trial was not drawn');
+    const isSingleNode = kind.isSingleNode === true;
+    const performed = [
+      ...certain.map((key) => ({ key, isTested: exit === EXIT.pass })),
+      ...listPerformedTurns(trial, result, { isSingleNode }),
+    ];
+    this.#turns.settle(taken, performed, Date.now());
+    this.#needsPeers ||= isSingleNode && !['passed', 'failed'].includes(classifyRunExit(exit));
     if (record === undefined) return 0;
-    if (classifyRunExit(exit) === 'passed') this.#recordProvenKinds(trial, record.faults);
-    this.#profile.learn(record, workloads, options);
+    const events = parseClusterLog(record.paths.cluster);
+    // A pass shows that each kind with an injected and required fault had an effect.
+    for (const { fault, kind: name, outcome } of exit === EXIT.pass ? record.faults : []) {
+      // The faults of an audit are not in the plan.
+      const isRequired = trial.faults[fault] !== undefined && !trial.faults[fault].isOptional;
+      if (outcome === 'injected' && isRequired) this.#provenKinds.add(name);
+    }
+    this.#profile.learn(record, workloads, options, events);
     const sites = record.statistics && readRunSites(record);
-    if (sites !== undefined) this.#sites.push(sites);
-    else if (record.storage !== undefined) this.#filteredStartFailures++;
+    if (sites !== undefined) {
+      this.#filtered[sites.sites.length > 0 ? 'withSites' : 'withoutSites']++;
+      // The points of an inconclusive trial have not been tested.
+      const points = classifyRunExit(exit) === 'inconclusive' ? {} : sites.points;
+      this.#sites = rememberSites(this.#sites, { ...sites, points }, kind === STORAGE_TRIALS);
+    } else if (record.storage !== undefined) this.#filtered.unstarted++;
     const before = this.#search.stateCount;
-    for (const { scenario, planned, records, span } of listRounds(trial, record)) {
-      const wasSkipped = records.length > 0 && records.every((one) => one.outcome === 'skipped');
-      if (scenario !== undefined && wasSkipped)
-        this.#findPlanner(Number(options.nodes)).postpone(scenario);
+    for (const { scenario, planned, span } of listRounds(trial, record)) {
       // A scenario has its own variations.
-      if (span !== undefined)
-        this.#search.remember(
-          scenario === undefined ? planned : [],
-          listClusterStates(events, span),
-        );
+      const parent = scenario === undefined ? planned : [];
+      if (span !== undefined) this.#search.remember(parent, listClusterStates(events, span));
     }
     this.#search.remember([], listClusterStates(events));
     return this.#search.stateCount - before;
-  }
-
-  /** A pass shows that each kind with an injected and required fault had an effect. */
-  #recordProvenKinds({ faults }: Trial, records: readonly FaultRecord[]): void {
-    for (const { fault, kind, outcome } of records) {
-      // The faults of an audit are not in the plan.
-      const isRequired = faults[fault] !== undefined && faults[fault].isOptional !== true;
-      if (outcome === 'injected' && isRequired) this.#provenKinds.add(kind);
-    }
   }
 
   get #unitNs(): number {
@@ -358,26 +405,8 @@ export class TrialSource {
     return Math.max(unitNs, isHeavy ? HEAVY_TARGET_UNIT_NS : 0);
   }
 
-  #findPlanner(nodes: number): RoundPlanner {
-    const isSmaller = nodes === 1 && this.#options.space.clusters[0]?.nodes !== 1;
-    return isSmaller ? this.#singleNodeRounds : this.#rounds;
-  }
-
-  /** Returns undefined while the first cycle of scenarios needs the default cluster. */
-  #drawCluster(leftNs: number, random: SeededRandomGenerator): ClusterChoice | undefined {
-    const { clusters } = this.#options.space;
-    const single = clusters.slice(1).find(({ nodes }) => nodes === 1);
-    const isDue =
-      this.#rounds.cycle > 0 || this.#options.budgetNs - leftNs >= SINGLE_NODE_DELAY_NS_MAX;
-    if (single !== undefined && isDue && !this.#hasTriedSingleNode) {
-      this.#hasTriedSingleNode = true;
-      return this.#dropFutileFaults(single);
-    }
-    if (this.#rounds.cycle === 0) return undefined;
-    if (this.#clusters.length === 0) this.#clusters = random.shuffle(clusters);
-    const drawn = this.#clusters.pop();
-    const cluster = drawn?.nodes === 1 && this.#needsPeers ? clusters[0] : drawn;
-    return this.#dropFutileFaults(defined(cluster, 'no cluster'));
+  #scale({ lengthNs }: TrialKind): number {
+    return Math.min(TRIAL_LENGTH_NS_MAX, lengthNs * Math.max(1, this.#unitNs / SECOND));
   }
 
   /** A hunt for nothing but storage faults keeps them, and then proves nothing. */
@@ -388,60 +417,49 @@ export class TrialSource {
       : cluster;
   }
 
-  /** @param quietNs - the part of the trial that has no faults */
   #describeRounds(
+    kind: TrialKind,
     cluster: ClusterChoice,
     mix: WorkloadMix,
     leftNs: number,
-    quietNs: number,
-  ): Omit<RoundRequest, 'auditNs'> {
-    const { faultsAtOnce = DEFAULT_FAULTS_AT_ONCE, faultDuration, space } = this.#options;
-    const means = describeMeans(cluster, this.#options, mix);
-    const unitNs = this.#unitNs;
-    const { expectedFailoverNs = unitNs, okPerSecond, startupNs = 0 } = this.#profile;
-    const { units, leastNs, mostNs } = TRIAL_LENGTH;
-    const normalNs = Math.min(mostNs, Math.max(leastNs, units * unitNs));
-    const lengthNs =
-      leftNs <= LAST_TRIAL_LENGTHS_MAX * normalNs ? leftNs : Math.min(normalNs, leftNs / 2);
-    const limits: ScheduleLimits = {
+  ): Omit<RoundRequest, 'turn' | 'random'> {
+    const { faultsAtOnce = DEFAULT_FAULTS_AT_ONCE, faultDuration, space, options } = this.#options;
+    const means = this.#describeMeans(cluster, mix);
+    const [unitNs, normalNs] = [this.#unitNs, this.#scale(kind)];
+    const { okPerSecond, startupNs = 0, auditNs } = this.#profile.measurements;
+    const limits = {
       faults: cluster.faults,
       unitNs,
-      endNs: lengthNs - quietNs,
+      endNs: leftNs <= LAST_TRIAL_LENGTHS_MAX * normalNs ? leftNs : Math.min(normalNs, leftNs / 2),
       faultsAtOnce: means.mayOverlap ? faultsAtOnce : 1,
       faultDuration,
     };
     const failoverNs =
       space.base.target.isHeavy === true
         ? unitNs
-        : Math.max(SCENARIO_FAILOVER_NS_MIN, expectedFailoverNs);
+        : Math.max(SCENARIO_FAILOVER_NS_MIN, this.#profile.expectedFailoverNs ?? unitNs);
     const writesPerSecond = okPerSecond && (1 - WRITING_READ_SHARE) * okPerSecond;
     return {
       context: { ...means, limits, failoverNs, startupNs, writesPerSecond },
       leftNs,
-      needed: means.leaseNs === undefined || this.#drawn === 1 ? undefined : leaseSteps,
-      isCalibration: this.#drawn === 1,
-      mayUseFilter: this.#drawn % 3 === 2,
-      areFaultsNamed: space.nemesis !== undefined,
-      provenKinds: this.#provenKinds,
+      auditNs:
+        options.audit === false ? 0 : (auditNs ?? (2 * cluster.nodes + 1) * (unitNs + SECOND)),
+      isSingleNode: kind.isSingleNode === true,
+      turns: this.#turns,
+      search: this.#search,
     };
-  }
-
-  #declaredFailoverNs(): number | undefined {
-    const { base } = this.#options.space;
-    const given = { ...findCommonSettings(base), ...base.explicitSettings };
-    return base.target.electionTimeoutNsMax?.(base.target.resolveSettings(given));
   }
 }
 
-/** One such fault would excuse the violations of the whole trial, whatever their cause. */
-function dropExcusingFaults(cluster: ClusterChoice, mix: WorkloadMix): ClusterChoice {
-  const excusing = mix.flatMap(({ excusingFaults }) => excusingFaults);
-  const faults = cluster.faults.filter((one) => !wasFaultInjected(excusing, [one]));
-  const { delayKind: kind = '' } = cluster;
-  const delay = { kind, shape: 'all', effects: lookUpEffects({ kind, shape: 'all' }) };
-  return {
-    ...cluster,
-    faults,
-    ...(wasFaultInjected(excusing, [delay]) && { delayKind: undefined }),
-  };
+const WITHOUT_FAULTS: Omit<DrawnRounds, 'load' | 'isWriting' | 'lengthNs'> = {
+  faults: [],
+  isExact: true,
+  rounds: [],
+  needsAudit: false,
+  hasClassic: false,
+};
+
+function workloadKey({ purpose }: TrialKind, { config }: WorkloadChoice): TurnKey {
+  const { name } = config.workload;
+  return purpose === 'contention' ? contentionKey(name) : ['workloads', name];
 }

@@ -29,7 +29,9 @@ export interface Trial {
   readonly faults: readonly TrialFault[];
   /** If false, the faults run one at a time, and each is extended until it shows its evidence. */
   readonly isExact: boolean;
-  /** The scenario of each round; undefined for a dense round. */
+  /** The name of the `TrialKind`. */
+  readonly kind?: string;
+  /** The scenario of each round, or `QUICK_ROUND`; undefined for a dense round. */
   readonly rounds?: readonly (string | undefined)[] | undefined;
   /** Whether the trial only looks for races between clients, and so tests no fault. */
   readonly isContended?: boolean;

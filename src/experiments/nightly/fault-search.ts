@@ -9,7 +9,7 @@ import { writeJson } from '../../results/atomic-file.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { DEFAULT_FAULTS_AT_ONCE, faultTimeUnitNs, type TrialFault } from '../hunt/schedules.ts';
 import { ScheduleSearch } from '../hunt/search.ts';
-import { addTestedPoints } from '../hunt/site-memory.ts';
+import { addTestedPoints, NO_SITES, rememberSites } from '../hunt/site-memory.ts';
 import { alignForConvergence } from '../run/convergence-flags.ts';
 import type { Combination } from './combinations.ts';
 import type { LoggedRun } from './log.ts';
@@ -46,7 +46,10 @@ export function withFaultSearch(runJob: JobRunner, options: FaultSearchOptions):
     if (schedule.length > 0) {
       const informed = addTestedPoints(
         schedule,
-        runs.flatMap(({ storage }) => storage ?? []),
+        runs.reduce(
+          (memory, { storage }) => (storage ? rememberSites(memory, storage, false) : memory),
+          NO_SITES,
+        ),
       );
       const result = await runJob(await toScheduledJob(job, informed, options.folder), signal);
       if (result.facts.exit !== EXIT.provedNothing || signal.aborted)

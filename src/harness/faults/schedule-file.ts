@@ -4,7 +4,8 @@ import { z } from 'zod';
 import type { Json } from '../../../checker/index.ts';
 import type { InjectedFault } from '../../contracts/evidence.ts';
 import type { NemesisShape, PlannedFault } from '../../contracts/nemesis.ts';
-import { SITE_MOMENTS, type StoragePoint } from '../../contracts/storage.ts';
+import { readRecoveryCrashes } from '../../../nemesis/storage-sites.ts';
+import { parsePoint, SITE_MOMENTS, type StoragePoint } from '../../contracts/storage.ts';
 import { MILLISECOND, parseDuration } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { parseClusterLog } from '../../results/cluster-log.ts';
@@ -48,6 +49,12 @@ function durationSchema(minNs: number): z.ZodType<number> {
 const NON_EMPTY_STRING_SCHEMA = z.string({ error: 'expected a non-empty string' }).min(1);
 const BOOLEAN_SCHEMA = z.boolean({ error: 'expected true or false' });
 const INVALID_NODE_LIST_ERROR = { error: 'expected a list of nodes, such as ["n1","n2"]' };
+const POINTS_SCHEMA = z.array(
+  z
+    .string()
+    .refine(parsePoint, { error: 'expected points such as "after rename *.tmp after sync"' }),
+  { error: 'expected a list of strings' },
+);
 const FAULT_SCHEMA = z.object({
   kind: NON_EMPTY_STRING_SCHEMA,
   shape: NON_EMPTY_STRING_SCHEMA,
@@ -70,6 +77,13 @@ const FAULT_SCHEMA = z.object({
   moment: z.enum(SITE_MOMENTS, { error: `expected ${SITE_MOMENTS.join(' or ')}` }).optional(),
   testedPoints: z
     .array(NON_EMPTY_STRING_SCHEMA, { error: 'expected a list of strings' })
+    .optional(),
+  provocation: durationSchema(0).optional(),
+  recovery: z
+    .strictObject(
+      { points: POINTS_SCHEMA.optional(), tested: POINTS_SCHEMA.optional() },
+      { error: 'expected {} or {"points":[…]}' },
+    )
     .optional(),
   nodes: z.array(z.string(INVALID_NODE_LIST_ERROR), INVALID_NODE_LIST_ERROR).optional(),
 });
@@ -110,11 +124,15 @@ export function toSchedule(injected: readonly InjectedFault[], how: ConversionOp
   const { victims, lookUpShape, plan = [], firstStart } = how;
   const atSite = (fault: ScheduleEntry, hit: StoragePoint | undefined): ScheduleEntry =>
     hit === undefined ? fault : { ...fault, point: { site: hit.site, moment: hit.moment } };
+  const withRecovery = ({ recovery: _, ...fault }: ScheduleEntry, record: InjectedFault) => {
+    const recovery = readRecoveryCrashes(record);
+    return { ...fault, ...(recovery && { recovery }) };
+  };
   const fromPlan = (entry: ScheduleEntry, i: number) => {
     // A repeat proves nothing without these faults, so it may neither skip nor excuse them.
     const { testedPoints: _tested, latestNs: _latest, isOptional: _isOptional, ...planned } = entry;
     const record = injected.find(({ fault }) => fault === i);
-    if (record !== undefined) return atSite(planned, findSiteHit(record));
+    if (record !== undefined) return atSite(withRecovery(planned, record), findSiteHit(record));
     return firstStart && lookUpShape?.(planned)?.isBeforeLoad ? atSite(planned, firstStart) : [];
   };
   const fromRecord = (record: InjectedFault): ScheduleEntry => {
@@ -126,7 +144,7 @@ export function toSchedule(injected: readonly InjectedFault[], how: ConversionOp
     if (!hitsLeader && !needsLeader) return { ...fault, victims: record.victims, value };
     const { delayNs } = isJsonObject(value) ? value : {};
     if (typeof delayNs === 'number') return { ...fault, delayNs };
-    return atSite(fault, findSiteHit(record) ?? point);
+    return atSite(withRecovery(fault, record), findSiteHit(record) ?? point);
   };
   const faults = victims === 'planned' ? plan.flatMap(fromPlan) : injected.map(fromRecord);
   return { faults, isExact: injected.some(({ overlapped }) => overlapped !== undefined) };
@@ -137,9 +155,11 @@ export function serializeSchedule({ faults, isExact }: Schedule): object {
   const entries = faults.map((fault) => {
     const { kind, shape, on, lane, untilFailover, untilWrites, onlyReads, seed, value } = fault;
     const times = [fault.atNs, fault.durationNs, fault.waitNs, fault.afterNs, fault.delayNs];
-    const [at, duration, wait, after, delay, latest] = [...times, fault.latestNs].map((ns) =>
-      ns === undefined ? undefined : `${ns / MILLISECOND}ms`,
-    );
+    const [at, duration, wait, after, delay, latest, provocation] = [
+      ...times,
+      fault.latestNs,
+      fault.provocationNs,
+    ].map((ns) => (ns === undefined ? undefined : `${ns / MILLISECOND}ms`));
     const { round, isOptional } = fault;
     const when = {
       untilFailover,
@@ -153,7 +173,8 @@ export function serializeSchedule({ faults, isExact }: Schedule): object {
       wait,
       after,
     };
-    const target = { seed, testedPoints: fault.testedPoints, nodes: fault.victims, value };
+    const { testedPoints, recovery } = fault;
+    const target = { seed, provocation, recovery, testedPoints, nodes: fault.victims, value };
     return { kind, shape, ...fault.point, at, duration, delay, ...when, ...target };
   });
   return { schema: 1, ...(isExact && { timing: 'exact' }), faults: entries };
@@ -311,6 +332,7 @@ function parseFault(input: unknown, location: string): ScheduledFault {
     wait: input['wait'] ?? input['waitNs'],
     after: input['after'] ?? input['afterNs'],
     latest: input['latest'] ?? input['latestNs'],
+    provocation: input['provocation'] ?? input['provocationNs'],
     delay: input['delay'] ?? input['delayNs'],
     seed: typeof seed === 'number' ? String(seed) : seed,
     nodes: target['victims'] ?? target['nodes'],
@@ -329,6 +351,7 @@ function parseFault(input: unknown, location: string): ScheduledFault {
     after,
     delay,
     latest,
+    provocation,
     ...named
   } = data;
   if (site === undefined && moment !== undefined)
@@ -340,6 +363,7 @@ function parseFault(input: unknown, location: string): ScheduledFault {
     ...named,
     ...times,
     latestNs: latest,
+    provocationNs: provocation,
     point,
     victims: nodes,
     value: target['value'],

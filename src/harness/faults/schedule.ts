@@ -148,10 +148,10 @@ function planScheduledFault(
 }
 
 function readSiteFields(
-  { location, kind, point, testedPoints }: ScheduledFault,
+  { location, kind, point, testedPoints, provocationNs, recovery }: ScheduledFault,
   { shape, isAtSite = false }: NemesisShape,
-): Pick<PlannedFault, 'point' | 'testedPoints'> {
-  if ((point ?? testedPoints) !== undefined && !isAtSite)
+): Pick<PlannedFault, 'point' | 'testedPoints' | 'provocationNs' | 'recovery'> {
+  if ((point ?? testedPoints ?? provocationNs ?? recovery) !== undefined && !isAtSite)
     throw invalidScheduleError(
       `${location}.site`,
       `${kind}:${shape} does not strike at a storage site; crash-point, power:site, power:site-all and the disk errors do`,
@@ -160,7 +160,12 @@ function readSiteFields(
     const why = `a site is a file operation (${SITE_OPERATIONS.join(', ')}) and a file pattern`;
     throw invalidScheduleError(`${location}.site`, why);
   }
-  return { ...(point && { point }), ...(testedPoints && { testedPoints }) };
+  return {
+    ...(point && { point }),
+    ...(testedPoints && { testedPoints }),
+    ...(provocationNs !== undefined && { provocationNs }),
+    ...(recovery && { recovery }),
+  };
 }
 
 function readDelay(

@@ -2,7 +2,11 @@ import { diskObservations } from '../../../nemesis/evidence.ts';
 import { describeDiscarded, describeStorageFault } from '../../../nemesis/storage-sites.ts';
 import { describeDurableFile, type StorageObservation } from '../../contracts/storage.ts';
 import { plural } from '../../lib/text.ts';
-import { listTestedSites, type SiteCoverage } from '../../results/storage-coverage.ts';
+import {
+  listRecoveryPoints,
+  listTestedSites,
+  type SiteCoverage,
+} from '../../results/storage-coverage.ts';
 import { hasCrashed } from '../node-exit.ts';
 import type { RunResults } from '../record.ts';
 
@@ -64,9 +68,13 @@ export function describeFailurePlace(run: RunResults): readonly string[] {
   const when = last === undefined ? 'in its first start' : `in fault ${last.fault.fault + 1}`;
   const others = seen.length > 1 ? `, as one of ${seen.length} nodes` : '';
   const discarded = describeDiscarded(first);
+  const again = (last === undefined ? [] : listRecoveryPoints(last.fault)).map((point) =>
+    point.replace(/ (.*)/, ' `$1`'),
+  );
   return [
     `${describeStorageFault(first)} ${when}${others}; ${failure.text}`,
     `last file operations of ${first.node}: ${first.lastOperations.join(', ') || 'none'}`,
+    ...(again.length === 0 ? [] : [`the recovery was killed ${again.join(', and then ')}`]),
     ...(discarded === undefined ? [] : [`discarded: ${discarded}`]),
   ];
 }

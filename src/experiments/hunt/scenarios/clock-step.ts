@@ -39,8 +39,8 @@ export const clockStep: HuntScenario = {
     ];
     const durationNs = CUT_FAILOVERS * context.failoverNs + SECOND / 2;
     // Without a leader, consecutive partitions hit the nodes in turn.
-    const repeats = context.hasLeader ? 1 : Math.max(1, context.replaceableNodes);
-    const shapes = context.isVariation
+    const repeats = context.hasLeader ? 1 : Math.max(1, context.replaceableNodes.length);
+    const shapes = schedule.isVariation
       ? random.shuffle(PARTITION_STEP_SHAPES)
       : PARTITION_STEP_SHAPES;
     for (const [i, shape] of shapes

@@ -4,11 +4,15 @@ import { findMissingFailover, type HuntScenario } from './scenario.ts';
 /**
  * The leader is isolated until its successor has acknowledged a write, which clients then request
  * from the old leader. This exposes local reads, long leases and writes without a quorum.
+ *
+ * Until a store without `hasLeader` has failed over, a turn only isolates each node once.
  */
 export const deposedLeader: HuntScenario = {
   name: 'deposed-leader',
   load: 'any',
-  findMissingMeans: findMissingFailover,
+  findMissingMeans: (means) =>
+    findMissingFailover(means) ??
+    (means.failsOver === false ? 'a store that fails over' : undefined),
   draw(schedule) {
     const { context, random } = schedule;
     const shape = schedule.vary('leader', 'leader-minority');
@@ -19,11 +23,15 @@ export const deposedLeader: HuntScenario = {
       { fault: schedule.find([isPause, isPartition, isKill], 'leader', 'one'), onlyReads: false },
     ];
     const varied = context.hasLeader ? [...steps, ...steps] : steps;
+    const isProbe = !context.hasLeader && context.failsOver === undefined;
+    const ordered = isProbe
+      ? steps.slice(0, 1)
+      : schedule.isVariation
+        ? random.shuffle(varied)
+        : steps;
     // Without a leader, consecutive faults hit the nodes in turn, so that each step hits each node.
-    const repeats = context.hasLeader ? 1 : Math.max(1, context.replaceableNodes);
-    const all = (context.isVariation ? random.shuffle(varied) : steps).flatMap((step) =>
-      Array.from({ length: repeats }, () => step),
-    );
+    const repeats = context.hasLeader ? 1 : Math.max(1, context.replaceableNodes.length);
+    const all = ordered.flatMap((step) => Array.from({ length: repeats }, () => step));
     for (const { fault, onlyReads } of all) {
       if (schedule.hasTime())
         schedule.addUntilGoal(fault, { untilFailover: true, ...(onlyReads && { onlyReads }) });
@@ -31,6 +39,9 @@ export const deposedLeader: HuntScenario = {
     schedule.delayAllLinks(schedule.vary(0, 0.1));
     return schedule.faults;
   },
-  hasReachedGoal: ({ faults }) =>
-    faults.some(({ goal }) => goal?.isReached === true && goal.mayDeposeLeader),
+  hasReachedGoal({ faults }) {
+    const reached = faults.filter(({ goal }) => goal?.isReached === true && goal.mayDeposeLeader);
+    // Without an election, one slow request on a busy machine can pass for a failover.
+    return reached.length > 1 || reached.some(({ election }) => election !== null);
+  },
 };

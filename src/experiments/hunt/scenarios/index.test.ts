@@ -3,9 +3,10 @@ import { makeRaftTarget } from '../../../targets/raft/index.ts';
 import { listScenarios, orderScenarios } from './index.ts';
 
 const listNames = (retainedWrites: number) =>
-  orderScenarios(listScenarios({ target: makeRaftTarget() }), retainedWrites).map(
-    ({ name }) => name,
-  );
+  orderScenarios(listScenarios({ target: makeRaftTarget() }), {
+    retainedWrites,
+    hasLeader: true,
+  }).map(({ name }) => name);
 
 test('a long log moves the scenario that needs a snapshot to the end, and keeps the order of the others', () => {
   const slow = 'follower-behind-snapshot';

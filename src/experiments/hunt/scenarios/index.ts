@@ -8,10 +8,11 @@ import { interruptedElection } from './interrupted-election.ts';
 import { laggingFollower } from './lagging-follower.ts';
 import { lateMessages } from './late-messages.ts';
 import { leaderSuccession } from './leader-succession.ts';
+import { missedWrites } from './missed-writes.ts';
 import { outdatedMinority } from './outdated-minority.ts';
 import { restartAll } from './restart-all.ts';
 import { returningLeader } from './returning-leader.ts';
-import type { HuntScenario } from './scenario.ts';
+import type { HuntScenario, ScenarioMeans } from './scenario.ts';
 import { cutLinks, lostResponses, pausedInstance, serverOutage } from './service.ts';
 import { crashPoints, diskErrors, powerFailures } from './storage.ts';
 import { storm } from './storm.ts';
@@ -38,6 +39,7 @@ const STORE_SCENARIOS: readonly HuntScenario[] = [
   storm,
   restartAll,
   outdatedMinority,
+  missedWrites,
 ];
 
 /** Outlasting a longer log takes the time of several scenarios, which therefore go first. */
@@ -67,10 +69,11 @@ export function listScenarios({
 /** Returns the scenarios in the order of their first turns. See `SnapshotTraits.retainedWrites`. */
 export function orderScenarios(
   scenarios: readonly HuntScenario[],
-  retainedWrites: number,
+  { retainedWrites = 0, hasLeader }: Pick<ScenarioMeans, 'retainedWrites' | 'hasLeader'>,
 ): readonly HuntScenario[] {
   const hasLongLog = retainedWrites > LONG_LOG_WRITES;
-  const rank = (one: HuntScenario): number => Number(hasLongLog && one.needsSnapshot === true);
+  const rank = (one: HuntScenario): number =>
+    one === missedWrites && !hasLeader ? -1 : Number(hasLongLog && one.needsSnapshot === true);
   return scenarios.toSorted((a, b) => rank(a) - rank(b));
 }
 

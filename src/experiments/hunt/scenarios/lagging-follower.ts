@@ -6,8 +6,8 @@ const MISSED_WRITES_MIN = 700;
 /** A variation lets a fast store work for up to this many seconds, in case it keeps a longer log. */
 const MISSED_SECONDS_MAX = 4;
 
-export function drawMissedWrites({ context, random }: ScenarioSchedule): number {
-  const { isVariation, writesPerSecond = 0 } = context;
+export function drawMissedWrites({ context, random, isVariation }: ScenarioSchedule): number {
+  const { writesPerSecond = 0 } = context;
   const most = Math.max(MISSED_WRITES_MIN, Math.round(MISSED_SECONDS_MAX * writesPerSecond));
   return isVariation ? random.integer(MISSED_WRITES_MIN, most) : MISSED_WRITES_MIN;
 }

@@ -25,7 +25,7 @@ export const lateMessages: HuntScenario = {
     const { context, random } = schedule;
     const { delayKind: kind = '', hasLeader, failoverNs, mayOverlap } = context;
     const shapes = hasLeader ? LEADER_SHAPES : ['one', 'all'];
-    const ordered = hasLeader && !context.isVariation ? [...shapes] : [];
+    const ordered = hasLeader && !schedule.isVariation ? [...shapes] : [];
     const cut = mayOverlap ? schedule.find([isPartition], 'leader') : undefined;
     while (schedule.hasTime(Math.max(LENGTH_NS_MIN, LENGTH_FAILOVERS * failoverNs))) {
       const shape = ordered.shift() ?? random.pick(shapes);

@@ -1,4 +1,5 @@
 import type { InjectedFault } from '../../../contracts/evidence.ts';
+import type { NodeId } from '../../../contracts/names.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
 import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 import type { AuditRecord } from '../../../results/audit.ts';
@@ -19,7 +20,9 @@ import type { InstalledSnapshot } from '../../../results/cluster-log.ts';
 const GOAL_FAULT_NS = 100 * MILLISECOND;
 /** Without a leader, no failover may ever show, so a fault lasts at least this many failover times. */
 const LEADERLESS_FAULT_FAILOVERS = 1.2;
-const ASSUMED_WRITES_PER_SECOND = 300;
+/** A fault of this length shows whether the loss of a node blocks any key. It is extended if it does. */
+const PROBING_FAULT_NS = 400 * MILLISECOND;
+export const ASSUMED_WRITES_PER_SECOND = 300;
 /** The clients need this long to work normally again, however fast the election is. */
 const RECOVERY_NS_MIN = 500 * MILLISECOND;
 /** The delay of all links starts before the first fault, and has a lane of its own. */
@@ -36,8 +39,10 @@ export interface ScenarioMeans {
   /** Whether no other node can ever replace the primary. */
   readonly hasFixedPrimary: boolean;
   readonly nodes: number;
-  /** The number of nodes that hold data, and that another node could replace. */
-  readonly replaceableNodes: number;
+  /** The nodes that hold data, and that another node could replace. */
+  readonly replaceableNodes: readonly NodeId[];
+  /** Without `hasLeader`: whether the loss of a node has been followed by a failover. Undefined until a trial has shown that. */
+  readonly failsOver?: boolean | undefined;
   /** Whether any two of `faults` may be active at once. */
   readonly mayOverlap: boolean;
   /** The roles on which the other nodes depend; see `listBackendRoles`. */
@@ -59,8 +64,8 @@ export interface ScenarioContext extends ScenarioMeans {
   readonly startupNs: number;
   /** The writes per second that the store has shown; undefined before the first trial has ended. */
   readonly writesPerSecond: number | undefined;
-  /** False for the first turn of a scenario, which has its classic form. */
-  readonly isVariation: boolean;
+  /** The number of earlier turns of the scenario. The first turn has the classic form. */
+  readonly turn: number;
 }
 
 export interface FinishedScenario {
@@ -81,6 +86,8 @@ export interface HuntScenario {
   readonly needsSnapshot?: true;
   /** Whether the operations of the store could hide the bugs that the scenario exposes. */
   readonly runsAlone?: true;
+  /** Whether the turns are short, and a trial has as many as fit. */
+  readonly isRepeated?: true;
   /** Returns what the scenario lacks in this cluster, such as `partitions`. */
   findMissingMeans(means: ScenarioMeans): string | undefined;
   draw(schedule: ScenarioSchedule): readonly TrialFault[];
@@ -88,7 +95,7 @@ export interface HuntScenario {
   hasReachedGoal(run: FinishedScenario): boolean;
 }
 
-export type FaultChoice = Pick<TrialFault, 'kind' | 'shape'>;
+export type FaultChoice = Pick<TrialFault, 'kind' | 'shape' | 'recovery' | 'victims'>;
 type FaultDetails = Partial<Omit<TrialFault, 'kind' | 'shape' | 'durationNs'>>;
 
 /** Returns a fault of the first kind that has one of the shapes, which are in order of preference. */
@@ -157,6 +164,10 @@ export class ScenarioSchedule {
     this.random = random;
   }
 
+  get isVariation(): boolean {
+    return this.context.turn > 0;
+  }
+
   get faults(): readonly TrialFault[] {
     return this.#faults.toSorted((a, b) => a.atNs - b.atNs);
   }
@@ -179,7 +190,7 @@ export class ScenarioSchedule {
 
   /** Returns `classic` in the first turn of the scenario, and else a random element of the list. */
   vary<T>(classic: T, ...others: readonly T[]): T {
-    return this.context.isVariation ? this.random.pick([classic, ...others]) : classic;
+    return this.isVariation ? this.random.pick([classic, ...others]) : classic;
   }
 
   find(kinds: readonly FaultPredicate[], ...shapes: readonly string[]): FaultChoice | undefined {
@@ -194,6 +205,7 @@ export class ScenarioSchedule {
       waitNs = 4 * this.context.failoverNs,
       delayNs,
       afterNs,
+      provocationNs,
     } = details ?? {};
     this.#faults.push({
       ...fault,
@@ -203,6 +215,7 @@ export class ScenarioSchedule {
       waitNs: roundToMilliseconds(waitNs),
       ...(delayNs !== undefined && { delayNs: roundToMilliseconds(delayNs) }),
       ...(afterNs !== undefined && { afterNs: roundToMilliseconds(afterNs) }),
+      ...(provocationNs !== undefined && { provocationNs: roundToMilliseconds(provocationNs) }),
       seed: String(this.random.integer(0, 999_999)),
     });
   }
@@ -226,10 +239,14 @@ export class ScenarioSchedule {
     if (fault === undefined) return;
     const { failoverNs, writesPerSecond = ASSUMED_WRITES_PER_SECOND, hasLeader } = this.context;
     const { untilFailover = false, untilWrites = 0 } = details;
-    const includesFailover = untilFailover && !hasLeader;
+    const includesFailover = untilFailover && !hasLeader && this.context.failsOver === true;
     this.add(
       fault,
-      includesFailover ? LEADERLESS_FAULT_FAILOVERS * failoverNs : GOAL_FAULT_NS,
+      includesFailover
+        ? LEADERLESS_FAULT_FAILOVERS * failoverNs
+        : hasLeader
+          ? GOAL_FAULT_NS
+          : PROBING_FAULT_NS,
       details,
     );
     this.#extensionNs +=

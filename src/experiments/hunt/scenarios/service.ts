@@ -30,9 +30,9 @@ function defineScenario(
     draw(schedule) {
       const { context, random } = schedule;
       const all = listUsable(context);
-      for (const [fault, durationNs] of context.isVariation ? random.shuffle(all) : all) {
+      for (const [fault, durationNs] of schedule.isVariation ? random.shuffle(all) : all) {
         if (!schedule.hasTime()) break;
-        const factor = context.isVariation ? drawLogUniform(VARIED_DURATION, random) : 1;
+        const factor = schedule.isVariation ? drawLogUniform(VARIED_DURATION, random) : 1;
         schedule.add(fault, factor * durationNs, { on: 'write', waitNs: RECOVERY_NS_MAX });
         schedule.atNs += GAP_NS;
       }

@@ -1,18 +1,27 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { findSiteHit } from '../../../results/storage-coverage.ts';
-import { type DrawableFault, type FaultPredicate, isKill } from '../schedules.ts';
+import {
+  type DrawableFault,
+  type FaultPredicate,
+  isKill,
+  isPartition,
+  isPause,
+} from '../schedules.ts';
 import { isAtSite } from '../site-memory.ts';
-import type {
-  FinishedScenario,
-  HuntScenario,
-  ScenarioMeans,
-  ScenarioSchedule,
+import {
+  ASSUMED_WRITES_PER_SECOND,
+  type FaultChoice,
+  type FinishedScenario,
+  type HuntScenario,
+  type ScenarioMeans,
+  type ScenarioSchedule,
 } from './scenario.ts';
 
 /** A node that has ignored an error gets this long to write more. */
 const FAULT_NS = 200 * MILLISECOND;
+const CRASH_NS = 20 * MILLISECOND;
 /** The clients write for this long before a fault without a site, so that the nodes take snapshots. */
-const WRITING_NS = 1_500 * MILLISECOND;
+const WRITING_NS = SECOND;
 /**
  * A node appends to a torn log for one failover time or this long, and must then recover from that
  * log again. In a longer time, a compaction would replace the log.
@@ -20,8 +29,13 @@ const WRITING_NS = 1_500 * MILLISECOND;
 const APPENDING_NS_MIN = 300 * MILLISECOND;
 /** A fault waits this long for the store to serve again after the previous one, so that a stall can show. */
 const STARTUP_NS_MAX = 40 * SECOND;
-/** The expected time for which a fault waits for its site. */
-const SITE_WAIT_NS = SECOND;
+/** The expected time for which a fault waits for its site, and for the sites of the recovery. */
+const SITE_WAIT_NS = 700 * MILLISECOND;
+const CRASHES_PER_TURN = 3;
+/** An isolation that provokes sites lasts for this many writes, within these limits. */
+const PROVOCATION = { writes: 700, leastNs: 600 * MILLISECOND, mostNs: 4 * SECOND, lane: 1 };
+/** The recovered nodes of a store without a leader serve without one of their peers for this long. */
+const EXPOSURE_NS = 400 * MILLISECOND;
 
 const isCrashPoint: FaultPredicate = ({ requires }) => requires === 'storage';
 const isPower: FaultPredicate = ({ requires, effects }) =>
@@ -36,59 +50,123 @@ function requireFault(isKind: FaultPredicate, name: string): HuntScenario['findM
   return ({ faults }: ScenarioMeans) => (faults.some(isKind) ? undefined : name);
 }
 
-/** Adds up to `count` faults of a kind. The first turn takes the shapes in order. */
-function addFaults(
-  schedule: ScenarioSchedule,
+/** Returns the permitted shapes among these, in their order, or else all shapes of the kind. */
+function listShapes(
+  { faults }: ScenarioMeans,
   isKind: FaultPredicate,
-  { shapes, count }: { readonly shapes: readonly string[]; readonly count: number },
-): ScenarioSchedule['faults'] {
-  const { faults, failoverNs, startupNs, isVariation } = schedule.context;
+  ...shapes: readonly string[]
+): readonly DrawableFault[] {
   const own = faults.filter(isKind);
   const preferred = shapes.flatMap((name) => own.filter(({ shape }) => shape === name));
-  const choices: readonly DrawableFault[] = preferred.length > 0 ? preferred : own;
-  for (let i = 0; i < count && schedule.hasTime(); i++) {
-    const fault = isVariation ? schedule.random.pick(choices) : choices[i % choices.length];
-    if (fault === undefined) break;
-    const { kind, shape } = fault;
-    if (!isAtSite(fault)) schedule.atNs += WRITING_NS * schedule.vary(1, 0, 2);
-    schedule.addAfterWrite({ kind, shape }, FAULT_NS, STARTUP_NS_MAX);
-    if (fault.isBeforeLoad === true) break;
-    schedule.expectExtension(startupNs + (isAtSite(fault) ? SITE_WAIT_NS : 0));
-    if (shape === 'short-write') {
-      schedule.atNs += Math.max(APPENDING_NS_MIN, failoverNs);
-      schedule.add(schedule.find([isKill], 'all'), FAULT_NS, {
-        on: 'write',
-        waitNs: STARTUP_NS_MAX,
-      });
-    }
-    schedule.atNs += failoverNs / 2;
-  }
-  return schedule.faults;
+  return preferred.length > 0 ? preferred : own;
 }
 
-/** Nodes are killed at file operations, rare ones first, and must recover from the state between them. */
+/** The restart after a fault at a site is interrupted at its new sites, if the store survives that. */
+function toChoice({ faults }: ScenarioMeans, fault: DrawableFault): FaultChoice {
+  const { kind, shape, isBeforeLoad } = fault;
+  const mayCrashAgain = isAtSite(fault) && isBeforeLoad !== true && faults.some(isCrashPoint);
+  return { kind, shape, ...(mayCrashAgain && { recovery: {} }) };
+}
+
+/** Adds a storage fault that starts when the store serves again. */
+export function addStorageFault(
+  schedule: ScenarioSchedule,
+  fault: DrawableFault | undefined,
+): void {
+  if (fault === undefined) return;
+  const { failoverNs, startupNs } = schedule.context;
+  if (!isAtSite(fault)) schedule.atNs += WRITING_NS * schedule.vary(1, 0, 1.5);
+  const durationNs = isCrashPoint(fault) || isPower(fault) ? CRASH_NS : FAULT_NS;
+  schedule.addAfterWrite(toChoice(schedule.context, fault), durationNs, STARTUP_NS_MAX);
+  schedule.expectExtension(startupNs / 2 + (isAtSite(fault) ? SITE_WAIT_NS : 0));
+  if (fault.shape.startsWith('short-write')) {
+    schedule.atNs += Math.max(APPENDING_NS_MIN, failoverNs);
+    schedule.add(schedule.find([isKill], 'all'), CRASH_NS, { on: 'write', waitNs: STARTUP_NS_MAX });
+  }
+  schedule.atNs += failoverNs / 2;
+}
+
+/**
+ * Replication hides what one node has lost. Without one of their peers, the recovered nodes must lead
+ * or answer the reads of old keys, before a snapshot repairs them.
+ */
+function addExposure(schedule: ScenarioSchedule): void {
+  const { hasLeader, hasFixedPrimary, nodes, mayOverlap } = schedule.context;
+  if (nodes < 3 || hasFixedPrimary || !mayOverlap) return;
+  const fault = schedule.find([isPartition, isPause], hasLeader ? 'leader' : 'one');
+  const details = { on: 'write', waitNs: STARTUP_NS_MAX, isOptional: true } as const;
+  if (hasLeader) schedule.addUntilGoal(fault, { ...details, untilFailover: true });
+  else schedule.add(fault, EXPOSURE_NS, details);
+}
+
+/** Arms a crash, and then isolates a node. Its peers elect a leader, or it must catch up when it returns. */
+function addProvokedCrash(
+  schedule: ScenarioSchedule,
+  crash: DrawableFault,
+  shape: string,
+): boolean {
+  const {
+    nodes,
+    mayOverlap,
+    failoverNs,
+    writesPerSecond = ASSUMED_WRITES_PER_SECOND,
+  } = schedule.context;
+  const cut = schedule.find([isPartition], shape, 'one');
+  if (nodes < 3 || !mayOverlap || cut === undefined) return false;
+  const { writes, leastNs, mostNs, lane } = PROVOCATION;
+  const laggingNs = Math.min(mostNs, (SECOND * writes) / writesPerSecond);
+  const cutNs = Math.max(leastNs, cut.shape === 'leader' ? 2 * failoverNs : laggingNs);
+  schedule.addAlongside(cut, cutNs, { atNs: schedule.atNs + CRASH_NS, lane, isOptional: true });
+  const provocationNs = cutNs + Math.max(leastNs, failoverNs);
+  schedule.add(toChoice(schedule.context, crash), CRASH_NS, { provocationNs });
+  schedule.expectExtension(provocationNs);
+  return true;
+}
+
+/**
+ * Nodes are killed at file operations, and must recover from the state between them. All nodes crash
+ * if they may, because a node that is down alone falls behind, and then gets a snapshot.
+ */
 export const crashPoints: HuntScenario = {
   name: 'crash-points',
   load: 'writes',
+  isRepeated: true,
   findMissingMeans: requireFault(isCrashPoint, 'crash points'),
-  draw: (schedule) =>
-    addFaults(schedule, isCrashPoint, {
-      shapes: ['all', 'one', 'all', 'recovery', 'leader'],
-      count: 6,
-    }),
+  draw(schedule) {
+    const { context, random } = schedule;
+    const [crash] = listShapes(context, isCrashPoint, 'all', 'one', 'leader');
+    if (crash === undefined) return [];
+    const provoked = [undefined, 'leader', undefined, 'follower'][context.turn % 4];
+    const isProvoked = provoked !== undefined && addProvokedCrash(schedule, crash, provoked);
+    for (let i = Number(isProvoked); i < CRASHES_PER_TURN && schedule.hasTime(); i++) {
+      const isLastOfLateTurn = context.turn >= 8 && i === CRASHES_PER_TURN - 1;
+      const others = listShapes(context, isCrashPoint, 'one', 'recovery', 'leader');
+      addStorageFault(schedule, isLastOfLateTurn ? random.pick(others) : crash);
+      if (crash.isBeforeLoad === true) break;
+    }
+    addExposure(schedule);
+    return schedule.faults;
+  },
   hasReachedGoal: hasHitSite,
 };
+
+/** Adds two faults. The turns take the shapes in order. */
+function addPair(schedule: ScenarioSchedule, shapes: readonly DrawableFault[]): void {
+  for (let i = 0; i < 2 && schedule.hasTime(); i++)
+    addStorageFault(schedule, shapes[(2 * schedule.context.turn + i) % shapes.length]);
+}
 
 /** All nodes lose power just after a write, or at a file operation. */
 export const powerFailures: HuntScenario = {
   name: 'power-failures',
   load: 'writes',
+  isRepeated: true,
   findMissingMeans: requireFault(isPower, 'power failures'),
-  draw: (schedule) =>
-    addFaults(schedule, isPower, {
-      shapes: ['all', 'site-all', 'all', 'site', 'one'],
-      count: 5,
-    }),
+  draw(schedule) {
+    const shapes = ['site-all', 'all', 'site-all', 'site-all', 'all', 'site', 'site-all', 'one'];
+    addPair(schedule, listShapes(schedule.context, isPower, ...shapes));
+    return schedule.faults;
+  },
   hasReachedGoal: ({ faults }) =>
     faults.some(({ effects }) => effects.includes('may-lose-unsynced-data')),
 };
@@ -97,11 +175,18 @@ export const powerFailures: HuntScenario = {
 export const diskErrors: HuntScenario = {
   name: 'disk-errors',
   load: 'open',
+  isRepeated: true,
   findMissingMeans: requireFault(isSiteError, 'disk errors'),
-  draw: (schedule) =>
-    addFaults(schedule, isSiteError, {
-      shapes: ['short-write', 'io-error', 'short-write', 'short-write', 'no-space', 'io-error'],
-      count: 6,
-    }),
+  draw(schedule) {
+    const shapes = [
+      ['io-error-all', 'short-write'],
+      ['short-write-all', 'no-space-all'],
+      ['io-error', 'short-write'],
+      ['io-error-all', 'no-space'],
+    ];
+    addPair(schedule, listShapes(schedule.context, isSiteError, ...shapes.flat()));
+    addExposure(schedule);
+    return schedule.faults;
+  },
   hasReachedGoal: hasHitSite,
 };

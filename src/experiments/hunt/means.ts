@@ -1,0 +1,87 @@
+import { lookUpEffects } from '../../../nemesis/index.ts';
+import { leaseTtlNs } from '../../../workloads/lease.ts';
+import { wasFaultInjected } from '../../analysis/anomalies/excuses.ts';
+import { needsOf } from '../../analysis/checks/table.ts';
+import { nameNodes } from '../../clusters/launch-request.ts';
+import { listReplaceableNodes } from '../../harness/faults/goal.ts';
+import { defined } from '../../lib/assert.ts';
+import { assignRoles, listBackendRoles } from '../../lib/roles.ts';
+import { hasFixedPrimary } from '../run/audit-plan.ts';
+import type { HuntScenario, ScenarioMeans } from './scenarios/scenario.ts';
+import type { ScheduleLimits } from './schedules.ts';
+import type { ClusterChoice, SearchSpace, WorkloadChoice } from './space.ts';
+import { countRetainedWrites } from './trial-settings.ts';
+
+/** The choices of the user that limit the scenarios. */
+export interface MeansOptions extends Partial<Pick<ScheduleLimits, 'faultDuration'>> {
+  readonly space: SearchSpace;
+  readonly faultsAtOnce?: number | undefined;
+}
+
+function mustNotOverlap({ faults }: ClusterChoice, { faultsAtOnce }: MeansOptions): boolean {
+  if (faultsAtOnce !== undefined) return faultsAtOnce === 1;
+  return faults.some(({ isRestricted }) => isRestricted);
+}
+
+function measureLeaseNs(workloads: readonly WorkloadChoice[]): number | undefined {
+  const { config } = workloads.find((one) => needsOf(one.config.workload).needsLeaseTerms) ?? {};
+  if (config?.promise.leases === undefined) return undefined;
+  return leaseTtlNs(config.load) + config.promise.leases.toleranceNs;
+}
+
+export function describeMeans(
+  cluster: ClusterChoice,
+  options: MeansOptions,
+  workloads: readonly WorkloadChoice[] = [],
+): ScenarioMeans {
+  const { base } = options.space;
+  const { target, clusterKind } = base;
+  const voters = clusterKind.nameNodes?.(cluster.nodes) ?? nameNodes(cluster.nodes, target.servers);
+  const roles = assignRoles(target.roles, { nodes: voters });
+  return {
+    leaseNs: measureLeaseNs(workloads),
+    ...cluster,
+    // A delay of all links would overlap every other fault.
+    ...(options.faultsAtOnce === 1 && { delayKind: undefined }),
+    replaceableNodes: listReplaceableNodes({ voters, roles }),
+    hasLeader: target.hasLeader === true,
+    hasFixedPrimary: hasFixedPrimary(target),
+    mayOverlap: !mustNotOverlap(cluster, options),
+    backends: listBackendRoles(target.roles),
+    isService: target.servers !== undefined,
+    retainedWrites: countRetainedWrites(base),
+  };
+}
+
+/**
+ * Returns why the hunt cannot use a scenario, if it cannot.
+ *
+ * @param failsOver - see `ScenarioMeans.failsOver`
+ */
+export function findScenarioObstacle(
+  scenario: HuntScenario,
+  options: MeansOptions,
+  failsOver?: boolean,
+): string | undefined {
+  const cluster = defined(options.space.clusters[0], 'no cluster');
+  const means = describeMeans(cluster, options, options.space.workloads.flat());
+  const missing = scenario.findMissingMeans({ ...means, failsOver });
+  if (missing !== undefined) return `needs ${missing}`;
+  return options.faultDuration && 'omit --fault-duration';
+}
+
+/** One such fault would excuse the violations in its window, whatever their cause. */
+export function dropExcusingFaults(
+  cluster: ClusterChoice,
+  mix: readonly WorkloadChoice[],
+): ClusterChoice {
+  const excusing = mix.flatMap(({ excusingFaults }) => excusingFaults);
+  const faults = cluster.faults.filter((one) => !wasFaultInjected(excusing, [one]));
+  const { delayKind: kind = '' } = cluster;
+  const delay = { kind, shape: 'all', effects: lookUpEffects({ kind, shape: 'all' }) };
+  return {
+    ...cluster,
+    faults,
+    ...(wasFaultInjected(excusing, [delay]) && { delayKind: undefined }),
+  };
+}

@@ -1,0 +1,224 @@
+/**
+ * The plan of a hunt. The kinds of the quick pass go first, in their order. After them, each trial is
+ * of the kind that is furthest below its share of the time.
+ */
+import { SECOND } from '../../lib/duration.ts';
+import { drawQuickRounds, listUntriedKinds } from './quick-pass.ts';
+import {
+  drawDenseRounds,
+  drawScenarioRound,
+  drawScenarioRounds,
+  type Round,
+  type RoundRequest,
+  scenarioKey,
+} from './rounds.ts';
+import { deposedLeader } from './scenarios/deposed-leader.ts';
+import type { HuntScenario, ScenarioMeans } from './scenarios/scenario.ts';
+import { crashPoints, diskErrors, powerFailures } from './scenarios/storage.ts';
+import { type FaultPredicate, needsFilter } from './schedules.ts';
+import type { TurnKey, Turns } from './turns.ts';
+
+export const QUICK: number = Infinity;
+/** Earlier hunts count towards this time. */
+const LATE_NS = 120 * SECOND;
+
+/** The state of a hunt, as one kind of trial sees it. */
+export interface HuntState {
+  readonly turns: Turns;
+  /** The means of the kind's cluster. */
+  readonly means: ScenarioMeans;
+  /** The usable scenarios, in the order of their first turns. */
+  readonly scenarios: readonly HuntScenario[];
+  readonly isSingleNode: boolean;
+  readonly readModes: readonly string[];
+  readonly workloads: readonly string[];
+  readonly hasUntestedSites: boolean;
+  /** False with `--fault-duration`, which leaves only random faults. */
+  readonly hasOwnTimes: boolean;
+}
+
+export interface TrialKind {
+  readonly name: string;
+  /** The time for the faults, if the store fails over within a second. */
+  readonly lengthNs: number;
+  /** The search time before the first such trial. */
+  readonly notBeforeNs?: number;
+  /** Whether the trial has one node, although the store normally has several. No replica then hides a loss. */
+  readonly isSingleNode?: boolean;
+  /** See `WorkloadRequest.purpose`. */
+  readonly purpose: 'writes' | 'contention' | 'any';
+  /** Returns a weight, `QUICK`, or 0 if the kind has nothing to do. */
+  share(state: HuntState): number;
+  /** Names the subject whose read modes take turns. */
+  findSubject(state: HuntState): string;
+  /** Returns no rounds if none fits the time. */
+  draw(request: RoundRequest, state: HuntState): readonly Round[];
+}
+
+/** The key of the turns that a scenario or a kind of trial has had in one read mode. */
+export const modeKey = (subject: string, mode: string): TurnKey => [
+  'variants',
+  `${subject} with ${mode} reads`,
+];
+export const contentionKey = (workload: string): TurnKey => ['variants', `contended ${workload}`];
+/** The turn of `deposed-leader` that only shows whether a store without `hasLeader` fails over. */
+export const FAILOVER_PROBE: TurnKey = ['variants', 'failover probe'];
+
+const isStorage = (one: HuntScenario): boolean => one === crashPoints || one === powerFailures;
+const isDisk = (one: HuntScenario): boolean => one === diskErrors;
+const isWriting = (one: HuntScenario): boolean => one.load === 'writes' && !isStorage(one);
+const isOther = (one: HuntScenario): boolean =>
+  ![isStorage, isDisk, isWriting].some((is) => is(one));
+
+function hasUntried(state: HuntState, isOwn: (one: HuntScenario) => boolean): boolean {
+  return state.scenarios.some(
+    (one) => isOwn(one) && state.turns.count(scenarioKey(one.name, state)) === 0,
+  );
+}
+
+/** Whether a scenario still waits for its first turn. Most aim at a leader, and then go before all else. */
+export function prefersScenarios(state: HuntState): boolean {
+  return state.means.hasLeader && hasUntried(state, () => true);
+}
+
+const deposedLeaders: TrialKind = {
+  name: 'quick-failover',
+  lengthNs: 10 * SECOND,
+  purpose: 'any',
+  share({ scenarios, means, readModes, turns }) {
+    const isDue =
+      means.hasLeader || means.failsOver === true
+        ? readModes.some((mode) => turns.count(modeKey(deposedLeader.name, mode)) === 0)
+        : turns.count(FAILOVER_PROBE) === 0;
+    return isDue && scenarios.includes(deposedLeader) ? QUICK : 0;
+  },
+  findSubject: () => deposedLeader.name,
+  draw: (request) =>
+    [drawScenarioRound(deposedLeader, request, { turn: 0, isPlain: true }) ?? []].flat(),
+};
+
+/** The filter slows a store down and may keep it from starting, so the storage faults have their own trial. */
+function defineQuickKind(name: string, isOwn: FaultPredicate): TrialKind {
+  return {
+    name,
+    lengthNs: 30 * SECOND,
+    purpose: 'any',
+    share: ({ means, turns, hasOwnTimes }) =>
+      hasOwnTimes && listUntriedKinds(means, turns, isOwn).length > 0 ? QUICK : 0,
+    findSubject: () => name,
+    draw: (request, { turns }) =>
+      drawQuickRounds(listUntriedKinds(request.context, turns, isOwn), request),
+  };
+}
+
+const quickFaults = defineQuickKind('quick-faults', (fault) => !needsFilter(fault));
+const quickStorage = defineQuickKind('quick-storage', needsFilter);
+
+/** Scenarios share a trial only if they need the same load, and all or none of them need the filter. */
+function defineScenarioKind(
+  own: Pick<TrialKind, 'name' | 'lengthNs' | 'purpose' | 'share'>,
+  isOwn: (one: HuntScenario) => boolean,
+): TrialKind {
+  const listDue = (state: HuntState): readonly HuntScenario[] =>
+    state.turns.order(state.scenarios.filter(isOwn), ({ name }) => scenarioKey(name, state));
+  return {
+    ...own,
+    share: (state) => (state.scenarios.some(isOwn) ? own.share(state) : 0),
+    findSubject: (state) => listDue(state)[0]?.name ?? own.name,
+    draw: (request, state) => drawScenarioRounds(listDue(state), request),
+  };
+}
+
+/** The quick pass shows whether the store has any sites. */
+const waitsForSites = ({ turns }: HuntState): boolean =>
+  turns.isPending(['trials', quickStorage.name]);
+
+export const STORAGE_TRIALS: TrialKind = defineScenarioKind(
+  {
+    name: 'storage',
+    lengthNs: 20 * SECOND,
+    purpose: 'writes',
+    share: (state) => (waitsForSites(state) ? 0 : state.hasUntestedSites ? 35 : 12),
+  },
+  isStorage,
+);
+
+const diskTrials = defineScenarioKind(
+  {
+    name: 'disk-errors',
+    lengthNs: 14 * SECOND,
+    purpose: 'any',
+    share: (state) => (waitsForSites(state) ? 0 : hasUntried(state, isDisk) ? 15 : 6),
+  },
+  isDisk,
+);
+
+const writingTrials = defineScenarioKind(
+  {
+    name: 'writes',
+    lengthNs: 24 * SECOND,
+    purpose: 'writes',
+    share: (state) => (state.means.hasLeader && hasUntried(state, isWriting) ? 30 : 10),
+  },
+  isWriting,
+);
+
+const scenarioTrials = defineScenarioKind(
+  {
+    name: 'scenarios',
+    lengthNs: 24 * SECOND,
+    purpose: 'any',
+    share: (state) => (hasUntried(state, isOther) ? 2 : 1) * (state.means.hasLeader ? 25 : 14),
+  },
+  isOther,
+);
+
+export const DENSE_TRIALS: TrialKind = {
+  name: 'dense',
+  lengthNs: 24 * SECOND,
+  purpose: 'any',
+  share: (state) => (prefersScenarios(state) ? 6 : 45),
+  findSubject: () => 'dense',
+  draw: drawDenseRounds,
+};
+
+/** A closed loop without faults. A race needs many concurrent operations, and a store under faults completes few. */
+const contendedTrials: TrialKind = {
+  name: 'contended',
+  lengthNs: 20 * SECOND,
+  notBeforeNs: LATE_NS,
+  purpose: 'contention',
+  share: ({ workloads, turns }) =>
+    workloads.some((name) => turns.count(contentionKey(name)) === 0) ? 60 : 2,
+  findSubject: () => 'contended',
+  draw: () => [],
+};
+
+/** @param firstShare - the share until the first such trial */
+function onSingleNode(kind: TrialKind, firstShare: number): TrialKind {
+  const name = `${kind.name} on one node`;
+  return {
+    ...kind,
+    name,
+    notBeforeNs: LATE_NS,
+    isSingleNode: true,
+    share: (state) =>
+      kind.share(state) === 0 ? 0 : state.turns.count(['trials', name]) === 0 ? firstShare : 4,
+  };
+}
+
+export const TRIAL_KINDS: readonly TrialKind[] = [
+  deposedLeaders,
+  quickFaults,
+  quickStorage,
+  scenarioTrials,
+  STORAGE_TRIALS,
+  writingTrials,
+  diskTrials,
+  DENSE_TRIALS,
+  contendedTrials,
+  onSingleNode(STORAGE_TRIALS, 40),
+  onSingleNode(diskTrials, 8),
+  onSingleNode(writingTrials, 8),
+  onSingleNode(DENSE_TRIALS, 12),
+];

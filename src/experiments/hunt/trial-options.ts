@@ -1,0 +1,86 @@
+import type { SeededRandomGenerator } from '../../lib/prng.ts';
+import type { ReplayOptions } from '../run/replay-file.ts';
+import type { DrawnRounds } from './round-chain.ts';
+import { isKill, isPartition, isPause } from './schedules.ts';
+import type { ClusterChoice, SearchSpace } from './space.ts';
+import type { StoreProfile } from './store-profile.ts';
+import { chooseContendedLoad, drawKeyOperations, drawLoad } from './trial-load.ts';
+import { drawSettings } from './trial-settings.ts';
+import { durationForFaults } from './trial.ts';
+import type { TurnKey, Turns } from './turns.ts';
+import { hasMarkers, type WorkloadMix } from './workload-rotation.ts';
+
+/** The choices for a trial from which its options follow. */
+export interface TrialDraft {
+  readonly seed: string;
+  readonly cluster: ClusterChoice;
+  readonly mix: WorkloadMix;
+  /** The result of `drawClientOptions`. */
+  readonly client: ReplayOptions;
+  readonly rounds: DrawnRounds;
+  /** The first trial has a closed loop and the default settings, because it measures the store. */
+  readonly purpose: 'calibration' | 'contention' | 'faults';
+  readonly audit: boolean;
+  /** The least time without faults at the end. */
+  readonly quietNs: number;
+}
+
+export interface TrialContext {
+  readonly space: SearchSpace;
+  /** The user's options, which every trial uses. */
+  readonly options: ReplayOptions;
+  readonly profile: StoreProfile;
+  readonly turns: Turns;
+}
+
+/** Returns the options of a trial, and the turns that its settings take. */
+export function drawTrialOptions(
+  { seed, cluster, mix, client: drawnClient, rounds, purpose, audit, quietNs }: TrialDraft,
+  { space, options: given, profile, turns }: TrialContext,
+  random: SeededRandomGenerator,
+): { readonly options: ReplayOptions; readonly turns: readonly TurnKey[] } {
+  const { progressTimeout, ...client } = drawnClient;
+  const isFirst = purpose === 'calibration';
+  const isQuiet = quietNs > 0 && rounds.faults.length > 0;
+  const load = isFirst || (isQuiet && rounds.load === 'any') ? 'closed' : rounds.load;
+  const sessions = given.sessions ?? client.sessions;
+  const drawn: ReplayOptions = {
+    ...(space.base.clusterKind.startsNodes && { nodes: String(cluster.nodes) }),
+    ...client,
+    duration: durationForFaults(rounds.faults, { audit }, quietNs),
+    ...(purpose === 'contention'
+      ? chooseContendedLoad(mix)
+      : {
+          ...drawLoad(profile, { nodes: cluster.nodes, sessions }, mix, load, random),
+          ...(!isFirst && mix.some(hasMarkers) && { keyOps: drawKeyOperations(mix, load, random) }),
+          ...(given.protocolChecks !== false && progressTimeout && { progressTimeout }),
+        }),
+    ...toAuditOptions(audit, space, cluster),
+  };
+  const rate = Number.parseFloat(given.rate ?? drawn.rate ?? 'Infinity');
+  const later = isFirst ? undefined : { ...rounds, rate, turns };
+  const workloads = space.workloads.flat().map(({ config }) => config.workload);
+  const { set, turns: taken } = drawSettings(mix, given, later, random, workloads);
+  const { set: _given, ...fixed } = given;
+  return { options: { ...drawn, ...fixed, ...(set.length > 0 && { set }), seed }, turns: taken };
+}
+
+/** Returns the named faults that an audit can use. A crash point allows the kill that it counts as. */
+function listAuditFaults(named: string, { faults }: ClusterChoice): string {
+  const canUse = faults.some((one) => isPartition(one) || isPause(one) || isKill(one));
+  const crashes = faults.filter(
+    ({ requires, isBeforeLoad }) => requires === 'storage' && !isBeforeLoad,
+  );
+  const kills = new Set(crashes.flatMap(({ countsAs }) => countsAs ?? []));
+  return [...(canUse ? [named] : []), ...kills].join(',') || 'none';
+}
+
+/** The user may have named only some faults because the store does not survive the others. */
+function toAuditOptions(
+  audit: boolean,
+  { nemesis }: SearchSpace,
+  cluster: ClusterChoice,
+): ReplayOptions {
+  const isLimited = audit && nemesis !== undefined;
+  return { audit, ...(isLimited && { auditFaults: listAuditFaults(nemesis, cluster) }) };
+}

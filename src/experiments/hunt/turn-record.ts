@@ -1,0 +1,97 @@
+import { z } from 'zod';
+import { mergeSiteMemories, NO_SITES, type SiteMemory } from './site-memory.ts';
+import type { StoreMeasurements } from './store-profile.ts';
+
+/** `variants` holds all other turns, such as those of a scenario in one read mode. */
+export const TURN_TOPICS = ['trials', 'scenarios', 'faults', 'workloads', 'variants'] as const;
+export type TurnTopic = (typeof TURN_TOPICS)[number];
+
+/** The turns of one kind of trial, scenario, kind of fault or workload. Times are in ISO 8601 format. */
+export interface Turn {
+  readonly count: number;
+  readonly lastAt: string;
+  /** The last turn in a passed trial that reached its goal or showed its evidence. */
+  readonly testedAt?: string | undefined;
+}
+
+/** Everything that a hunt needs to continue the work of earlier hunts. */
+export interface TurnRecord extends Readonly<Record<TurnTopic, Readonly<Record<string, Turn>>>> {
+  /** The search time of all hunts so far. */
+  readonly searchNs: number;
+  /** By how much each kind of trial and each addition to a trial is below its share. */
+  readonly creditsNs: Readonly<Record<string, number>>;
+  readonly sites: SiteMemory;
+  readonly store: StoreMeasurements;
+}
+
+const TURNS_SCHEMA = z.record(
+  z.string(),
+  z.object({
+    count: z.int().min(0),
+    lastAt: z.iso.datetime(),
+    testedAt: z.iso.datetime().optional(),
+  }),
+);
+const MEASUREMENT_SCHEMA = z.number().min(0).optional();
+
+export const TURN_RECORD_SCHEMA: z.ZodType<TurnRecord> = z.object({
+  trials: TURNS_SCHEMA,
+  scenarios: TURNS_SCHEMA,
+  faults: TURNS_SCHEMA,
+  workloads: TURNS_SCHEMA,
+  variants: TURNS_SCHEMA,
+  searchNs: z.number().min(0),
+  creditsNs: z.record(z.string(), z.number()),
+  sites: z.object({
+    attempts: z.record(z.string(), z.int()),
+    points: z.record(z.string(), z.array(z.string())),
+  }),
+  store: z.object({
+    failoverNs: MEASUREMENT_SCHEMA,
+    okPerSecond: MEASUREMENT_SCHEMA,
+    startupNs: MEASUREMENT_SCHEMA,
+    auditNs: MEASUREMENT_SCHEMA,
+  }),
+});
+
+export const NO_TURNS: TurnRecord = {
+  trials: {},
+  scenarios: {},
+  faults: {},
+  workloads: {},
+  variants: {},
+  searchNs: 0,
+  creditsNs: {},
+  sites: NO_SITES,
+  store: {},
+};
+
+const findLater = <Time extends string | undefined>(one: Time, other: Time): Time =>
+  (one ?? '') >= (other ?? '') ? one : other;
+
+/** Joins the records of hunts that continued the same record. Joining a record twice changes nothing. */
+export function mergeTurnRecords(one: TurnRecord, other: TurnRecord): TurnRecord {
+  const mergeTopic = (topic: TurnTopic): TurnRecord[TurnTopic] => {
+    const turns = new Map(Object.entries(one[topic]));
+    for (const [name, turn] of Object.entries(other[topic])) {
+      const known = turns.get(name) ?? turn;
+      turns.set(name, {
+        count: Math.max(known.count, turn.count),
+        lastAt: findLater(known.lastAt, turn.lastAt),
+        testedAt: findLater(known.testedAt, turn.testedAt),
+      });
+    }
+    return Object.fromEntries(turns);
+  };
+  const [shorter, longer] = one.searchNs < other.searchNs ? [one, other] : [other, one];
+  return {
+    ...longer,
+    trials: mergeTopic('trials'),
+    scenarios: mergeTopic('scenarios'),
+    faults: mergeTopic('faults'),
+    workloads: mergeTopic('workloads'),
+    variants: mergeTopic('variants'),
+    sites: mergeSiteMemories(one.sites, other.sites),
+    store: { ...shorter.store, ...longer.store },
+  };
+}
