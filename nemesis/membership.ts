@@ -44,7 +44,7 @@ const membersChanged: EvidenceRequirement = {
     if (after === null || !haveSameMembers(after, requested)) {
       const now =
         after === null
-          ? 'no leader reported a stable configuration'
+          ? 'the store reported no stable configuration'
           : `the voters were ${after.join(', ')}`;
       return (
         `expected the voters to stay ${requested.join(', ')} during the fault, but at its end ${now}: ` +

@@ -125,7 +125,7 @@ test('a cluster offers exactly the admin operations that its target implements',
   const listCapabilities = (admin: TargetAdmin): readonly (keyof Cluster)[] => {
     const { cluster } = setUpCluster(() => admin);
     const shown = (['membership', 'leadership'] as const).filter((one) => cluster[one]);
-    expect(adminCapabilities({ admin })).toEqual(shown);
+    expect(adminCapabilities({ admin, hasLeader: true })).toEqual(shown);
     return shown;
   };
   expect(listCapabilities({})).toEqual([]);
@@ -135,4 +135,5 @@ test('a cluster offers exactly the admin operations that its target implements',
     'leadership',
   ]);
   expect(listCapabilities(admin)).toEqual(['membership', 'leadership']);
+  expect(adminCapabilities({ admin })).toEqual(['membership']);
 });

@@ -4,6 +4,7 @@ import type {
   Capability,
   Cluster,
   MembershipConfig,
+  MembershipControl,
 } from '../contracts/cluster.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Target } from '../contracts/target.ts';
@@ -15,6 +16,7 @@ import {
   PROBE_TIMEOUT_NS,
   probeStatus,
 } from './extend-cluster.ts';
+import { haveSameNodes, isMembershipStable, MemberAgreement } from './member-agreement.ts';
 
 /** A membership change may have to wait for an election and for new nodes to catch up. */
 const MEMBERSHIP_CHANGE_NS_MAX = 15 * SECOND;
@@ -23,14 +25,26 @@ const MEMBERSHIP_REQUEST_TIMEOUT_NS = 5 * SECOND;
 const TRANSFER_REQUEST_TIMEOUT_NS = 2 * SECOND;
 const RETRY_DELAY_NS = 100 * MILLISECOND;
 
-type AdminOperationsOptions = FaultControlDependencies<'admin'>;
+const LEADER_ERRORS = {
+  unavailable: 'no leader was available',
+  unconfirmed: 'the request was acknowledged, but no leader showed its effect',
+};
+const MEMBER_ERRORS = {
+  unavailable: 'no member reported a complete configuration',
+  unconfirmed: 'the request was acknowledged, but the members did not all report its effect',
+};
+
+type AdminOperationsOptions = FaultControlDependencies<'admin' | 'hasLeader'>;
 
 /** Returns the admin capabilities (membership, leadership) that the target supports. */
-export function adminCapabilities({ admin }: Pick<Target, 'admin'>): readonly Capability[] {
+export function adminCapabilities({
+  admin,
+  hasLeader = false,
+}: Pick<Target, 'admin' | 'hasLeader'>): readonly Capability[] {
   const knowsMembers = admin?.members !== undefined && admin.changeMembers !== undefined;
   return [
     ...(knowsMembers ? (['membership'] as const) : []),
-    ...(admin?.transferLeadership === undefined ? [] : (['leadership'] as const)),
+    ...(hasLeader && admin?.transferLeadership !== undefined ? (['leadership'] as const) : []),
   ];
 }
 
@@ -38,15 +52,8 @@ export function adminCapabilities({ admin }: Pick<Target, 'admin'>): readonly Ca
 export function withAdminOperations(cluster: Cluster, options: AdminOperationsOptions): Cluster {
   const operations = new AdminOperations(cluster, options);
   const capabilities = adminCapabilities(options.target);
-  const { nodes, spares = [] } = cluster;
   return extendCluster(cluster, {
-    ...(capabilities.includes('membership') && {
-      membership: {
-        first: nodes.filter((node) => !spares.includes(node)),
-        members: (node) => operations.fetchMembership(node),
-        changeVoters: (voters) => operations.changeMembership(voters),
-      },
-    }),
+    ...(capabilities.includes('membership') && { membership: operations.controlMembership() }),
     ...(capabilities.includes('leadership') && {
       leadership: { transfer: (to) => operations.transferLeadership(to) },
     }),
@@ -62,10 +69,9 @@ interface LeaderWithTerm {
 interface RetriedAdminRequest {
   readonly requested: AdminOperationRecord['asked'];
   readonly limitNs: number;
-  /** Returns true once the cluster is in the requested state. */
-  readonly isDone: (leader: LeaderWithTerm) => Promise<boolean>;
-  /** Sends the request. Returns undefined if it cannot be sent yet. */
-  readonly send: (leader: LeaderWithTerm, timeoutNs: number) => Promise<AdminOutcome | undefined>;
+  /** Returns `done` in the requested state, and otherwise the node that can take the request now. */
+  readonly inspect: () => Promise<'done' | { readonly node: NodeId } | undefined>;
+  readonly send: (node: NodeId, timeoutNs: number) => Promise<AdminOutcome | undefined>;
 }
 
 class AdminOperations {
@@ -77,25 +83,79 @@ class AdminOperations {
     this.#options = options;
   }
 
-  changeMembership(voters: readonly NodeId[]): Promise<AdminOperationRecord> {
-    const { admin } = this.#options.target;
-    let known: MembershipConfig | undefined;
+  controlMembership(): MembershipControl {
+    const { nodes, spares = [] } = this.#cluster;
+    const first = nodes.filter((node) => !spares.includes(node));
+    if (this.#options.target.hasLeader === true) {
+      return {
+        first,
+        members: async (leader) => {
+          const config = leader && (await this.#fetchMembership(leader));
+          return config && leader && { ...config, node: leader };
+        },
+        changeVoters: (voters) => this.#changeThroughLeader(voters),
+      };
+    }
+    const agreement = new MemberAgreement(nodes, first, (node) => this.#fetchMembership(node));
+    return {
+      first,
+      members: async () => (await agreement.poll()).agreed,
+      changeVoters: (voters) => this.#changeThroughAnyMember(voters, agreement),
+      recordVoters: (voters) => agreement.recordVoters(voters),
+    };
+  }
+
+  #changeThroughLeader(voters: readonly NodeId[]): Promise<AdminOperationRecord> {
     return this.#retryUntilApplied({
       requested: voters,
       limitNs: MEMBERSHIP_CHANGE_NS_MAX,
-      isDone: async ({ node }) => {
-        known = await this.fetchMembership(node);
-        return (
-          known !== undefined && isMembershipStable(known) && haveSameNodes(known.voters, voters)
-        );
-      },
-      send: async ({ node }, timeoutNs) => {
+      inspect: async () => {
+        const leader = await this.#findLeader();
+        const known = leader && (await this.#fetchMembership(leader.node));
         // Do not send a request while a change is in progress: it may be this same change.
         if (known === undefined || !isMembershipStable(known)) return undefined;
-        const limitNs = Math.min(timeoutNs, MEMBERSHIP_REQUEST_TIMEOUT_NS);
-        return admin?.changeMembers?.(this.#cluster.url(node), voters, limitNs);
+        return haveSameNodes(known.voters, voters) ? 'done' : leader;
+      },
+      send: (node, timeoutNs) => this.#requestVoters(node, voters, timeoutNs),
+    });
+  }
+
+  #changeThroughAnyMember(
+    voters: readonly NodeId[],
+    agreement: MemberAgreement,
+  ): Promise<AdminOperationRecord> {
+    let failures = 0;
+    let accepted: NodeId | undefined;
+    return this.#retryUntilApplied({
+      requested: voters,
+      limitNs: MEMBERSHIP_CHANGE_NS_MAX,
+      inspect: async () => {
+        const { agreed, coordinators } = await agreement.poll();
+        if (agreed && isMembershipStable(agreed) && haveSameNodes(agreed.voters, voters))
+          return 'done';
+        // SAFETY: a request to each node in turn would hide that the store does not spread a change.
+        const node =
+          coordinators.find((one) => one === accepted) ??
+          coordinators[failures % coordinators.length];
+        return node && { node };
+      },
+      send: async (node, timeoutNs) => {
+        const outcome = await this.#requestVoters(node, voters, timeoutNs);
+        if (outcome?.type !== 'refused') agreement.recordRequest(voters);
+        accepted = outcome?.type === 'done' ? node : undefined;
+        if (accepted === undefined) failures++;
+        return outcome;
       },
     });
+  }
+
+  async #requestVoters(
+    node: NodeId,
+    voters: readonly NodeId[],
+    timeoutNs: number,
+  ): Promise<AdminOutcome | undefined> {
+    const limitNs = Math.min(timeoutNs, MEMBERSHIP_REQUEST_TIMEOUT_NS);
+    return this.#options.target.admin?.changeMembers?.(this.#cluster.url(node), voters, limitNs);
   }
 
   async transferLeadership(to: NodeId): Promise<AdminOperationRecord> {
@@ -105,12 +165,15 @@ class AdminOperations {
     const request = await this.#retryUntilApplied({
       requested: to,
       limitNs: LEADER_TRANSFER_NS_MAX,
-      isDone: async ({ node, term }) => {
-        termBefore ??= term;
-        led = node === to ? { term, termBefore } : undefined;
-        return led !== undefined;
+      inspect: async () => {
+        const leader = await this.#findLeader();
+        if (leader === undefined) return undefined;
+        termBefore ??= leader.term;
+        if (leader.node !== to) return leader;
+        led = { term: leader.term, termBefore };
+        return 'done';
       },
-      send: async ({ node }, timeoutNs) => {
+      send: async (node, timeoutNs) => {
         const limitNs = Math.min(timeoutNs, TRANSFER_REQUEST_TIMEOUT_NS);
         return admin?.transferLeadership?.(this.#cluster.url(node), to, limitNs);
       },
@@ -118,44 +181,45 @@ class AdminOperations {
     return led === undefined ? request : { ...request, led };
   }
 
-  /** Sends the request to the leader until it takes effect. Admin requests are idempotent. */
+  /** Sends the request until it takes effect. Admin requests are idempotent. */
   async #retryUntilApplied({
     requested,
     limitNs,
-    isDone,
+    inspect,
     send,
   }: RetriedAdminRequest): Promise<AdminOperationRecord> {
-    const { clock, signal } = this.#options;
+    const { clock, signal, target } = this.#options;
+    const { unavailable, unconfirmed } = target.hasLeader === true ? LEADER_ERRORS : MEMBER_ERRORS;
     const startedNs = clock.now();
     const leftNs = (): number => startedNs + limitNs - clock.now();
-    let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
+    let outcome: AdminOutcome = { type: 'refused', error: unavailable };
     let attempts = 0;
     let notBeforeNs = startedNs;
     const ended = (last: AdminOutcome): AdminOperationRecord => {
       return { asked: requested, outcome: last, attempts, startedNs, endedNs: clock.now() };
     };
     for (;;) {
-      const leader = await this.#findLeader();
-      if (leader !== undefined) {
-        if (await isDone(leader)) return ended({ type: 'done' });
-        if (leftNs() > 0 && clock.now() >= notBeforeNs) {
-          const response = await send(leader, leftNs());
-          if (response !== undefined) {
-            attempts++;
-            // A rejection must not replace the outcome of an attempt that may have taken effect.
-            if (outcome.type === 'refused' || response.type !== 'refused') outcome = response;
-            notBeforeNs = clock.now() + RETRY_DELAY_NS;
-            // The leader reported success, so verify the result immediately.
-            if (response.type === 'done' && leftNs() > 0) continue;
-          }
+      const state = await inspect();
+      if (state === 'done') return ended({ type: 'done' });
+      if (state !== undefined && leftNs() > 0 && clock.now() >= notBeforeNs) {
+        const response = await send(state.node, leftNs());
+        if (response !== undefined) {
+          attempts++;
+          // A rejection must not replace the outcome of an attempt that may have taken effect.
+          if (outcome.type === 'refused' || response.type !== 'refused') outcome = response;
+          notBeforeNs = clock.now() + RETRY_DELAY_NS;
+          // The node reported success, so verify the result immediately.
+          if (response.type === 'done' && leftNs() > 0) continue;
         }
       }
-      if (leftNs() <= 0 || signal.aborted) return ended(treatUnconfirmedAsUnknown(outcome));
+      // An acknowledged request whose effect was not observed may still take effect later.
+      if (leftNs() <= 0 || signal.aborted)
+        return ended(outcome.type === 'done' ? { type: 'unknown', error: unconfirmed } : outcome);
       await clock.sleep(Math.min(PROBE_INTERVAL_NS, leftNs()), signal);
     }
   }
 
-  async fetchMembership(node: NodeId): Promise<MembershipConfig | undefined> {
+  async #fetchMembership(node: NodeId): Promise<MembershipConfig | undefined> {
     return this.#options.target.admin?.members?.(this.#cluster.url(node), PROBE_TIMEOUT_NS);
   }
 
@@ -170,19 +234,4 @@ class AdminOperations {
     );
     return leaders.flat().toSorted((a, b) => b.term - a.term)[0];
   }
-}
-
-/** An acknowledged request whose effect was not observed may still take effect later. */
-function treatUnconfirmedAsUnknown(outcome: AdminOutcome): AdminOutcome {
-  return outcome.type === 'done'
-    ? { type: 'unknown', error: 'the request was acknowledged, but no leader showed its effect' }
-    : outcome;
-}
-
-function isMembershipStable({ outgoing, isCommitted = true }: MembershipConfig): boolean {
-  return outgoing.length === 0 && isCommitted;
-}
-
-function haveSameNodes(some: readonly NodeId[], others: readonly NodeId[]): boolean {
-  return some.length === others.length && some.every((node) => others.includes(node));
 }

@@ -175,6 +175,11 @@ export interface MembershipConfig {
   readonly isCommitted?: boolean;
 }
 
+export interface MembersReport extends MembershipConfig {
+  /** The leader, or one of the members that agree. */
+  readonly node: NodeId;
+}
+
 /** The outcome of an admin operation, such as a membership change. */
 export type AdminOutcome =
   | { readonly type: 'done' }
@@ -190,7 +195,7 @@ export interface AdminOperationRecord {
   /** For a leadership transfer, the terms of the new and the previous leader. */
   readonly led?: { readonly term: number; readonly termBefore: number };
   readonly outcome: AdminOutcome;
-  /** The number of attempts. A node rejects the request if it is not the leader. */
+  /** The number of attempts. A node may reject the request, as a former leader does. */
   readonly attempts: number;
   readonly startedNs: number;
   readonly endedNs: number;
@@ -205,10 +210,15 @@ export interface AdminFault extends AsyncDisposable {
 export interface MembershipControl {
   /** The initial voters. All other nodes are spares. */
   readonly first: readonly NodeId[];
-  /** Returns the membership that a node reports, or undefined if it does not respond in time. */
-  readonly members: (node: NodeId) => Promise<MembershipConfig | undefined>;
   /**
-   * Asks the leader to make exactly these nodes the voters, retrying while that may help. Resolves
+   * Returns the membership that the leader reports or, if the target has none, that the members
+   * agree on. Undefined if it is not known now.
+   */
+  readonly members: (leader: NodeId | undefined) => Promise<MembersReport | undefined>;
+  /** Without a leader: records the voters after a change by other means than `changeVoters`. */
+  recordVoters?(voters: readonly NodeId[]): void;
+  /**
+   * Asks the store to make exactly these nodes the voters, retrying while that may help. Resolves
    * on completion or timeout, and never rejects because of the store.
    */
   changeVoters(voters: readonly NodeId[]): Promise<AdminOperationRecord>;

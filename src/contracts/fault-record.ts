@@ -82,7 +82,7 @@ export interface NewMemberProgress {
   readonly lastApplied: number | null;
 }
 
-/** The membership before and after a change, as the leader reported it. */
+/** The membership before and after a change, as the store reported it. */
 export interface MembershipEvidence {
   readonly before: readonly string[];
   /** The most recently requested voters. */

@@ -349,16 +349,17 @@ export interface TargetRequestBuilder {
  * Admin operations on a running cluster. Each request goes to one node's URL. Nodes identify each
  * other by the names and peers that they were launched with.
  */
-export interface TargetAdmin {
-  /** Returns the membership that a node knows; undefined on timeout. Node errors never reject. */
+export interface TargetAdmin<Members = MembershipConfig> {
+  /** Returns the membership that the node at `url` knows, or undefined if it does not respond. */
   members?(
     url: string,
     timeoutNs: number,
     nodes?: readonly StartedNode[],
-  ): Promise<MembershipConfig | undefined>;
+  ): Promise<Members | undefined>;
   /**
-   * Asks a node to make exactly these nodes the voters. `done` means that the change is complete or
-   * that the cluster will complete it; no response means `unknown`.
+   * Asks the leader, or any member if the store has none, to make exactly these nodes the voters.
+   * `done` means that the change is complete or that the cluster will complete it; no response means
+   * `unknown`. Gong repeats the request until `members` shows the change.
    */
   changeMembers?(
     url: string,
@@ -374,6 +375,19 @@ export interface TargetAdmin {
     nodes?: readonly StartedNode[],
   ): Promise<AdminOutcome>;
 }
+
+/** The result of `admin.members` in a target file. Nodes have Gong's names, such as `n1`. */
+export interface MembersDefinition {
+  /** The members that hold data or vote; during a change, those of the new configuration. */
+  readonly voters: readonly string[];
+  /** During a change, the voters of the old configuration. Gong then requests no further change. */
+  readonly outgoing?: readonly string[];
+  /** The members that only replicate, such as a node that is still joining. */
+  readonly learners?: readonly string[];
+}
+
+/** The member `admin` of a target file. */
+export type AdminDefinition = TargetAdmin<MembersDefinition>;
 
 export type DamageKind = 'bit-flip' | 'truncate' | 'missing-file' | 'snapshot';
 
@@ -848,9 +862,9 @@ export interface TargetDefinition<Server extends string = string> {
   /**
    * Admin operations: `members` and `changeMembers` for `--nemesis membership`,
    * `transferLeadership` for `transfer`. A rejection is an unknown outcome, unless it is a
-   * `NeverSentError`. Requires `launch`, and `hasLeader` because requests go to the leader.
+   * `NeverSentError`. Gong must start the nodes, and `transfer` requires `hasLeader`.
    */
-  readonly admin?: TargetAdmin;
+  readonly admin?: AdminDefinition;
 }
 
 /** A target file whose clients are processes of a driver. Omitted members come from its handshake. */

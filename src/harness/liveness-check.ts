@@ -257,7 +257,7 @@ export class LivenessChecker {
       hasLeader === true
         ? 2 * unhealthy.length < voters.length && leavesMajorityOfEachRole(unhealthy, roles)
         : unhealthy.length === 0;
-    // Only a leader reports the members, so the last report before an outage may be outdated.
+    // The last report of the members before an outage may be outdated.
     const areVotersKnown =
       observer.membersRequestedNs >= membershipChangedNs &&
       (observer.members?.outgoing.length ?? 0) === 0;
@@ -270,10 +270,13 @@ export class LivenessChecker {
       : areEnough && isUndisturbed;
     const healthy = voters.filter((node) => !unhealthy.includes(node));
     this.#healthy = isExpectedToServe ? selectServingNodes(healthy, roles) : [];
-    const situation = JSON.stringify([this.#healthy, healthy, faults.map(({ fault }) => fault)]);
+    // A node may rightly refuse its clients if it has been removed unnoticed.
+    const mayBeRemoved = this.#services.size > 0 && !observer.knowsVotersSince(membershipChangedNs);
+    const numbers = faults.map(({ fault }) => fault);
+    const situation = JSON.stringify([this.#healthy, healthy, numbers, mayBeRemoved]);
     if (situation === this.#situation) return;
     this.#situation = situation;
-    this.#isCalm = isExpectedToServe && faults.length === 0;
+    this.#isCalm = isExpectedToServe && faults.length === 0 && !mayBeRemoved;
     for (const services of this.#services.values()) services.beginPeriod();
     this.#situationSinceNs = clock.now();
     for (const stall of this.#stalls.values()) {

@@ -1,5 +1,5 @@
 import type { Clock } from '../contracts/clock.ts';
-import type { DamageState, MembershipConfig } from '../contracts/cluster.ts';
+import type { DamageState, MembershipConfig, MembershipControl, MembersReport } from '../contracts/cluster.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { ClusterView } from '../contracts/nemesis.ts';
 import type { NodeStatus, ProbeFailure, Role } from '../contracts/target.ts';
@@ -52,8 +52,8 @@ export interface ClusterStatusPollerOptions {
   readonly onlyFollowersDial?: boolean | undefined;
   /** The initial voters; by default all nodes. */
   readonly first?: readonly NodeId[] | undefined;
-  /** Requests the membership from the leader. If absent, the initial voters never change. */
-  readonly members?: ((node: NodeId) => Promise<MembershipConfig | undefined>) | undefined;
+  /** If absent, only `recordMembers` changes the voters. */
+  readonly members?: MembershipControl['members'] | undefined;
   /** Requests a node's status. Resolves to undefined on a timeout. */
   readonly probe: (
     node: NodeId,
@@ -118,7 +118,7 @@ export class ClusterStatusPoller {
     return this.#voters;
   }
 
-  /** The latest membership that a leader reported, if any. */
+  /** The latest reported membership, if any. */
   get members(): MembershipConfig | undefined {
     return this.#members;
   }
@@ -204,9 +204,9 @@ export class ClusterStatusPoller {
   isSettled(): boolean {
     const { nodes, hasLeader = true, roles } = this.#options;
     const statuses = nodes.filter((node) => !this.isLost(node)).map((node) => this.status(node));
-    if (!hasLeader) return statuses.every((status) => status !== undefined);
     const { outgoing = [], isCommitted = true } = this.#members ?? {};
     if (statuses.includes(undefined) || outgoing.length > 0 || !isCommitted) return false;
+    if (!hasLeader) return true;
     const leader = this.leader();
     if (leader === undefined) return false;
     // If the target's nodes report their leader, a node that reports none cannot serve yet.
@@ -256,7 +256,7 @@ export class ClusterStatusPoller {
     return this.#membersRequestedNs;
   }
 
-  /** Whether a leader has reported a complete and committed membership since this time. */
+  /** Whether a complete and committed membership has been reported since this time. */
   knowsVotersSince(ns: number): boolean {
     const { outgoing = [], isCommitted = true } = this.#members ?? {};
     return this.#membersRequestedNs >= ns && outgoing.length === 0 && isCommitted;
@@ -278,18 +278,10 @@ export class ClusterStatusPoller {
     await this.#refreshMembers();
   }
 
-  /**
-   * Requests the membership from the leader, if one is known. Any other node may be partitioned and
-   * still report removed members.
-   */
-  async #refreshMembers(): Promise<void> {
-    const { clock, members, record } = this.#options;
-    const leader = this.leader();
-    if (members === undefined || leader === undefined) return;
-    const requestedNs = clock.now();
-    const reported = await members(leader);
-    // Ignore a leader that was deposed meanwhile: its change may never have been committed.
-    if (reported === undefined || this.leader() !== leader) return;
+  /** @param requestedNs - when the report was requested; by default now */
+  recordMembers(reported: MembersReport, requestedNs: number = this.#options.clock.now()): void {
+    if (requestedNs < this.#membersRequestedNs) return;
+    const { clock, record } = this.#options;
     const names = {
       voters: this.#sortNodes(reported.voters),
       outgoing: this.#sortNodes(reported.outgoing),
@@ -300,7 +292,17 @@ export class ClusterStatusPoller {
     this.#voters = names.voters;
     this.#membersRequestedNs = requestedNs;
     if (JSON.stringify(names) === JSON.stringify(before)) return;
-    record({ time: clock.now(), type: 'members', node: leader, ...names });
+    record({ time: clock.now(), type: 'members', node: reported.node, ...names });
+  }
+
+  async #refreshMembers(): Promise<void> {
+    const { clock, members, hasLeader = true } = this.#options;
+    if (members === undefined) return;
+    const [leader, requestedNs] = [this.leader(), clock.now()];
+    const reported = await members(leader);
+    // Ignore a leader that was deposed meanwhile: its change may never have been committed.
+    if (reported === undefined || (hasLeader && this.leader() !== leader)) return;
+    this.recordMembers(reported, requestedNs);
   }
 
   #sortNodes(some: readonly NodeId[]): readonly NodeId[] {

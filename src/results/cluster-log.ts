@@ -131,10 +131,10 @@ interface ProbedNode {
 export type ClusterEvent = { readonly time: number } & (
   | ({ readonly type: 'status' } & ProbedNode & ObservedStatus)
   | ({ readonly type: 'unreachable'; readonly error?: string } & ProbedNode)
-  /** The leader reported a change of membership. */
+  /** The store or one of its operations reported a change of membership. */
   | {
       readonly type: 'members';
-      /** The node that reported the change. */
+      /** The leader, or without one a member. */
       readonly node: string;
       readonly voters: readonly string[];
       readonly outgoing: readonly string[];

@@ -5,7 +5,9 @@
  */
 export type { AnomalyKind, Weakness } from '../contracts/anomaly.ts';
 export type { Invocation } from '../contracts/client.ts';
+export type { AdminOutcome } from '../contracts/cluster.ts';
 export type {
+  AdminDefinition,
   Answer,
   BuiltInClientTargetDefinition,
   ClientDefinition,
@@ -17,6 +19,7 @@ export type {
   HuntSettings,
   LaunchDefinition,
   LaunchRequest,
+  MembersDefinition,
   NodeAddresses,
   NodeStatus,
   PromiseContext,

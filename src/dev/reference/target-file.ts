@@ -72,8 +72,9 @@ const SECTIONS: readonly (readonly [type: string, introduction: string, file?: s
   ['SnapshotTraits', '`snapshots` has these members.'],
   [
     'TargetAdmin',
-    "`admin` has these functions. Their argument `nodes` has the addresses and data directories of all nodes. An `AdminOutcome` is `{ type: 'done' }`, `{ type: 'refused', error }` or `{ type: 'unknown', error }`. A `MembershipConfig` has the list `voters`, and optionally `learners` and `outgoing`, the old voters during a change.",
+    "`admin` is an `AdminDefinition`, which has these functions; [Change the members](../guides/own-store.md#change-the-members) has an example. Their argument `nodes` has the addresses and data directories of all nodes. An `AdminOutcome` is `{ type: 'done' }`, `{ type: 'refused', error }` or `{ type: 'unknown', error }`.",
   ],
+  ['MembersDefinition', '`admin.members` returns these `Members`. Nodes have the names that Gong gives them.'],
 ];
 
 /** Formats the reference page of target files from the comments of their types. */

@@ -75,7 +75,8 @@ function listEnablingSteps(
   }
   if (clusterKind.capabilities.has(requires)) {
     if (requires === 'wipe') return isUserTarget ? ['list in survives'] : undefined;
-    const needsAdmin = requires === 'membership' || requires === 'leadership';
+    const needsAdmin =
+      requires === 'membership' || (requires === 'leadership' && target.hasLeader === true);
     return needsAdmin && isUserTarget ? ['define admin in the target', ...selection] : undefined;
   }
   // A target file can gain a container, but a built-in target cannot.

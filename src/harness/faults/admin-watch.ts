@@ -46,6 +46,9 @@ export class AdminChangeWatcher {
     const requested = changes.at(-1);
     if (requested === undefined) return { requests };
     const { members } = this.#observer;
+    // Without a leader, an uncommitted configuration means that the members disagree.
+    const isDisputed = this.#observer.view().hasLeader === false && members?.isCommitted === false;
+    const isStable = members !== undefined && members.outgoing.length === 0 && !isDisputed;
     const steps: (readonly string[])[] = [this.#before, ...changes];
     const joined = requested.filter((node) => steps.some((step) => !step.includes(node)));
     return {
@@ -53,7 +56,7 @@ export class AdminChangeWatcher {
       members: {
         before: this.#before,
         asked: requested,
-        after: members === undefined || members.outgoing.length > 0 ? null : members.voters,
+        after: isStable ? members.voters : null,
         joined: joined.map((node) => this.#describeJoinedNode(node)),
         committed: this.#committed,
       },

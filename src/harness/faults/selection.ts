@@ -51,8 +51,10 @@ export function suggestSupportedCluster(
     return `remove ${kind}, or choose a target that Gong starts and that lists wipe in survives`;
   if (requires === 'damage')
     return `remove ${kind}, or choose a target that Gong starts and that names its files, as in dataFiles: ['wal/*']`;
-  return requires === 'membership' || requires === 'leadership'
-    ? `remove ${kind}, or choose a target that Gong starts and that defines admin and hasLeader`
+  if (requires === 'leadership')
+    return `remove ${kind}, or choose a target that Gong starts and that defines hasLeader and admin.transferLeadership`;
+  return requires === 'membership'
+    ? `remove ${kind}, or choose a target that Gong starts and that defines admin.members and admin.changeMembers`
     : `remove ${kind}, or pass --cluster local`;
 }
 

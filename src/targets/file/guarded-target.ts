@@ -1,5 +1,6 @@
 import type { AdminOutcome, Cluster, MembershipConfig } from '../../contracts/cluster.ts';
 import type {
+  AdminDefinition,
   ConsistencyPromise,
   PromiseContext,
   StartedNode,
@@ -208,7 +209,7 @@ function readElectionTimeout(
 
 /** Wraps a target file's admin operations, so that any misbehaviour becomes an unknown outcome. */
 export function wrapAdminCatchingErrors(
-  admin: TargetAdmin,
+  admin: AdminDefinition,
   code: UserCodeBoundary,
   listNodes: () => readonly StartedNode[] = () => [],
 ): TargetAdmin {
