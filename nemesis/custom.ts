@@ -15,6 +15,11 @@ export const customEffect: EvidenceRequirement = {
   describeMissing({ custom }) {
     if (custom?.error !== undefined)
       return `expected inject to reach the store, but it failed (${custom.error}): check its request`;
+    const { members, hasEvidence } = custom ?? {};
+    if (members?.after === null && hasEvidence !== false)
+      return 'expected a report of the members, but there was none: call reportMembers after the change';
+    if (members?.hasChanged === false && hasEvidence === undefined)
+      return 'expected the members to change, but the reported ones were the same: call skip if the fault does not apply';
     if (custom?.hasEvidence !== false) return undefined;
     const found =
       custom.evidenceError === undefined ? 'did not' : `failed (${custom.evidenceError})`;
@@ -24,6 +29,7 @@ export const customEffect: EvidenceRequirement = {
   describeObserved: ({ custom }) => [
     ...(custom?.actions ?? []),
     ...(custom?.error === undefined ? [] : [`inject failed (${custom.error})`]),
+    ...(custom?.members?.after ? [`members ${custom.members.after.join(' ')}`] : []),
     ...(custom?.hasEvidence === true ? ['its evidence appeared'] : []),
   ],
 };

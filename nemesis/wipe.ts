@@ -3,6 +3,7 @@ import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { FILE_HEAD_BYTES, mayHoldData } from '../src/lib/data-files.ts';
+import { excludeFrontends } from '../src/lib/roles.ts';
 import {
   describeDiskObservations,
   describeMissedData,
@@ -39,7 +40,7 @@ const dataRestored: EvidenceRequirement = {
   name: 'data-restored',
   describeMissing: ({ caughtUp }) =>
     caughtUp === false
-      ? 'expected the wiped node to catch up within 30 s, but it did not: see its log, or reduce --rate'
+      ? 'expected the wiped node to catch up within 30 s without a fault, but it did not: see its log, or reduce --rate'
       : undefined,
 };
 
@@ -47,8 +48,9 @@ const dataRestored: EvidenceRequirement = {
  * Kills one node and deletes its data. The heal restarts the node, which must recover from its
  * peers.
  *
- * A wiped node forgets its votes and the entries that it acknowledged, so no store survives a wipe
- * together with other failures. The fault therefore needs a healthy cluster, and spares the leader.
+ * A wiped node forgets its votes and the entries that it acknowledged, so few stores survive a wipe
+ * together with other failures. The default shape therefore needs a healthy cluster, and spares the
+ * leader.
  */
 export const wipe: Nemesis = {
   kind: 'wipe',
@@ -59,7 +61,8 @@ export const wipe: Nemesis = {
   shapes: [
     {
       shape: 'one',
-      about: 'one random node other than the leader',
+      about: 'one random node other than the leader, in a healthy cluster',
+      effects: ['needs-healthy-cluster'],
       hitsLeader: false,
       nodesMin: 2,
       evidence: [dataDeleted, dataRestored],
@@ -68,6 +71,22 @@ export const wipe: Nemesis = {
         const victims =
           view.hasLeader === true ? pickFollower(view, random) : [random.pick(view.voters)];
         return victims && { victims, leader: undefined, value: { nodes: victims } };
+      },
+      valueForVictims: (victims) => ({ nodes: victims }),
+    },
+    {
+      shape: 'during-faults',
+      about: 'one random node, even while other faults are active',
+      hitsLeader: false,
+      isOnlyByName: true,
+      impliesKind: true,
+      nodesMin: 2,
+      evidence: [dataDeleted, dataRestored],
+      resolve({ voters, roles }, random) {
+        const victims = random.shuffle(excludeFrontends(voters, roles)).slice(0, 1);
+        return victims.length === 0
+          ? undefined
+          : { victims, leader: undefined, value: { nodes: victims } };
       },
       valueForVictims: (victims) => ({ nodes: victims }),
     },

@@ -31,15 +31,30 @@ export interface FaultControls {
   reset(from: LinkEnd, to: FaultNode): Promise<void>;
   /** Delivers requests between the two ends, and resets a connection when its response begins. */
   loseResponses(from: LinkEnd, to: FaultNode): Promise<void>;
+  /**
+   * Restarts a node that is no longer a member with an empty data directory, which no heal undoes.
+   * Requires the effects `changes-members` and `may-erase-state`.
+   */
+  erase(node: FaultNode): Promise<void>;
 }
 
 export interface FaultContext {
+  /** The members at the time of the call. */
   readonly nodes: readonly FaultNode[];
+  /** The running nodes that are not members: those of `--spares`, and former members. */
+  readonly spares: readonly FaultNode[];
   /** The leader at the time of the call. Undefined if the target has none, or during an election. */
   readonly leader: FaultNode | undefined;
   /** A replay gets the same numbers. */
   readonly random: SeededRandomGenerator;
   readonly cluster: FaultControls;
+  /**
+   * Reports all members, as nodes or by their names. Faults, clients and final reads then follow
+   * them. Requires the effect `changes-members`.
+   */
+  readonly reportMembers: (members: readonly (FaultNode | string)[]) => void;
+  /** Ends `inject` before it has changed anything, because the fault does not apply now. */
+  readonly skip: (reason: string) => never;
 }
 
 /** The export `nemesis` of a file such as `--nemesis ./step-down.ts`, or one of a target's `faults`. */
@@ -64,4 +79,11 @@ export interface CustomFaultReport {
   readonly hasEvidence?: boolean;
   /** Why the last call of `evidence` failed, if it did. */
   readonly evidenceError?: string;
+  /** Present if the fault has the effect `changes-members`. */
+  readonly members?: {
+    /** The last report; null if there was none, or none after a failure of `inject`. */
+    readonly after: readonly string[] | null;
+    /** Whether any report differed from the members before the fault. */
+    readonly hasChanged: boolean;
+  };
 }

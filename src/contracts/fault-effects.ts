@@ -19,8 +19,10 @@ export const FAULT_EFFECTS = [
   'may-lose-unsynced-data',
   /** A victim may forget even synced state, such as its term and vote. */
   'may-erase-state',
-  /** Deletes all data of a victim. No store survives another fault before the victim catches up. */
+  /** Deletes all data of a victim, which must be restored before any other state is put at risk. */
   'deletes-data',
+  /** Starts only when no node lags, and overlaps no other fault. */
+  'needs-healthy-cluster',
   /** Cuts links for the whole duration of the fault. */
   'cuts-links',
   /** Links stay usable, so a leader survives if the election timeout is long enough. */
@@ -47,6 +49,7 @@ export const CUSTOM_FAULT_EFFECTS = [
   'provokes-fatal-errors',
   'may-lose-unsynced-data',
   'may-erase-state',
+  'changes-members',
   'moves-leader',
   'discards-history',
   'disturbs-clients',

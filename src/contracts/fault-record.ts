@@ -163,7 +163,7 @@ export type FaultRecord = FaultIdentity &
         readonly required: readonly string[];
         /** Set if the fault was allowed to overlap others: whether one was active close to it. */
         readonly overlapped?: boolean;
-        /** For a wipe, whether all nodes had caught up within 30 s of the heal. */
+        /** For a wipe, whether all nodes had caught up within 30 s without a fault. */
         readonly caughtUp?: boolean;
         readonly election: ElectionEvidence | null;
         readonly goal?: FaultGoal;
@@ -214,5 +214,10 @@ export type FaultRecord = FaultIdentity &
         readonly lagging?: readonly string[];
       }
     /** The run ended before the fault was due, or `lostNode` had not recovered from its damage. */
-    | { readonly outcome: 'skipped'; readonly lostNode?: string }
+    | {
+        readonly outcome: 'skipped';
+        readonly lostNode?: string;
+        /** Set instead if a custom fault has declared that it does not apply. */
+        readonly reason?: string;
+      }
   );

@@ -24,6 +24,8 @@ export type ActiveFault = AsyncDisposable &
     readonly custom?: CustomFaultReport;
     /** The effects that the fault has had in addition to the declared ones. */
     readonly furtherEffects?: readonly FaultEffect[];
+    /** Set if the fault has done nothing, because it does not apply in the present state. */
+    readonly skipReason?: string | undefined;
   };
 
 export interface InjectionContext {
@@ -31,6 +33,18 @@ export interface InjectionContext {
   /** Ends an injection that waits for the store. */
   readonly signal: AbortSignal;
   readonly view: () => ClusterView;
+  /** Makes the harness follow these members. */
+  readonly reportMembers: (voters: readonly NodeId[]) => void;
+  /** Absent unless the fault may overlap others. */
+  readonly overlap?: OverlapContext | undefined;
+}
+
+/** Lets a custom fault coexist with the faults that stop nodes. */
+export interface OverlapContext {
+  /** Waits for the faults that stop nodes by their own means, and holds them off until disposal. */
+  readonly lockNodes: () => Promise<Disposable>;
+  /** Whether another fault may have kept a node from serving at or after this time. */
+  readonly hasStoppedNodesSince: (ns: number) => boolean;
 }
 
 /** A planned fault whose victims are not yet chosen. The same seed gives the same plan. */
@@ -199,6 +213,11 @@ export interface NemesisShape {
   readonly isOnlyByName?: boolean;
   /** True if a hunt draws the shape with its kind, despite `isOnlyByName`. */
   readonly isForHunts?: boolean;
+  /**
+   * True if a store that survives this shape survives all shapes of the kind. If `survives` lists the
+   * shape, the kind includes it despite `isOnlyByName`.
+   */
+  readonly impliesKind?: boolean;
   /** True if the fault waits for a file operation, which needs the capability `storage`. */
   readonly isAtSite?: boolean;
   /** True if only a cluster with link proxies can inject the shape. */

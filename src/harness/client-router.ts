@@ -16,7 +16,7 @@ import { usageError } from '../lib/failure-message.ts';
 import { classifyOperation } from './outage-watch.ts';
 
 /** How long clients keep using a node after it was removed from the cluster. */
-const REMOVED_NODE_GRACE_NS = SECOND;
+export const REMOVED_NODE_GRACE_NS: number = SECOND;
 /** See `LeaderRouting.period`. */
 const FOLLOWER_OPERATION_PERIOD = 20;
 /** With fewer clients, a client for the followers would take too much of the load. */

@@ -262,6 +262,8 @@ export class WorkloadStage {
       phases: this.#phases,
       survivesPowerFailure: target.survivesPowerFailure?.(settings),
       onStateAtRisk,
+      onSkip: options.onSkip,
+      onPreventedOverlap: options.onPreventedOverlap,
       beforeHeal: async (signal) => this.#liveness?.waitBeforeHeal(signal),
       beforeRound: async (signal) => this.#liveness?.waitForRecovery(signal),
       ending: this.#ending,

@@ -263,7 +263,7 @@ export class LivenessChecker {
       (observer.members?.outgoing.length ?? 0) === 0;
     // If all nodes are up and connected, every set of voters has a quorum.
     const isUndisturbed =
-      faults.every(({ effects }) => effects.includes('changes-members')) &&
+      faults.every(({ onlyChangesMembers }) => onlyChangesMembers === true) &&
       nodes.every((node) => observer.status(node) !== undefined);
     const isExpectedToServe = areVotersKnown
       ? areEnough && faults.every(({ sparesOthers }) => sparesOthers)

@@ -1,8 +1,14 @@
 import type { Clock } from '../contracts/clock.ts';
-import type { DamageState, MembershipConfig, MembershipControl, MembersReport } from '../contracts/cluster.ts';
+import type {
+  DamageState,
+  MembershipConfig,
+  MembershipControl,
+  MembersReport,
+} from '../contracts/cluster.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { ClusterView } from '../contracts/nemesis.ts';
 import type { NodeStatus, ProbeFailure, Role } from '../contracts/target.ts';
+import { defined } from '../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import type { RolesByNode } from '../lib/roles.ts';
 import type { ElectionEvidence } from '../contracts/fault-record.ts';
@@ -52,7 +58,7 @@ export interface ClusterStatusPollerOptions {
   readonly onlyFollowersDial?: boolean | undefined;
   /** The initial voters; by default all nodes. */
   readonly first?: readonly NodeId[] | undefined;
-  /** If absent, only `recordMembers` changes the voters. */
+  /** If absent, only `recordVoters` changes the voters. */
   readonly members?: MembershipControl['members'] | undefined;
   /** Requests a node's status. Resolves to undefined on a timeout. */
   readonly probe: (
@@ -278,8 +284,13 @@ export class ClusterStatusPoller {
     await this.#refreshMembers();
   }
 
-  /** @param requestedNs - when the report was requested; by default now */
-  recordMembers(reported: MembersReport, requestedNs: number = this.#options.clock.now()): void {
+  /** Records the voters that an operation of the store has reported. */
+  recordVoters(voters: readonly NodeId[]): void {
+    const node = defined(this.leader() ?? voters[0], 'a cluster needs a member');
+    this.#recordMembers({ node, voters, outgoing: [], learners: [] }, this.#options.clock.now());
+  }
+
+  #recordMembers(reported: MembersReport, requestedNs: number): void {
     if (requestedNs < this.#membersRequestedNs) return;
     const { clock, record } = this.#options;
     const names = {
@@ -302,7 +313,7 @@ export class ClusterStatusPoller {
     const reported = await members(leader);
     // Ignore a leader that was deposed meanwhile: its change may never have been committed.
     if (reported === undefined || (hasLeader && this.leader() !== leader)) return;
-    this.recordMembers(reported, requestedNs);
+    this.#recordMembers(reported, requestedNs);
   }
 
   #sortNodes(some: readonly NodeId[]): readonly NodeId[] {

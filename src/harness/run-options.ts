@@ -151,6 +151,8 @@ export interface RunOptions {
   readonly stopsAtStall?: boolean;
   /** Receives a sentence for each check that the run has skipped. */
   readonly onSkip?: (text: string) => void;
+  /** Receives a sentence for each reason why faults did not overlap as planned. */
+  readonly onPreventedOverlap?: (text: string) => void;
   /** How long to wait for a new leader, and for its first write. See `computeFailoverWaits`. */
   readonly failoverTimeoutNs?: number | undefined;
   /** Absent if no audit follows the final reads. */

@@ -4,10 +4,18 @@ import { readText } from '../histories/source.ts';
 /** Returns no events for a missing or damaged cluster log; the run's reports show that error. */
 export async function readClusterEvents(clusterLog: string): Promise<readonly ClusterEvent[]> {
   try {
-    return parseClusterLog(clusterLog, await readText(clusterLog));
+    return omitSkippedInjections(parseClusterLog(clusterLog, await readText(clusterLog)));
   } catch {
     return [];
   }
+}
+
+/** SAFETY: a custom fault that did not apply has no heal, and would excuse anything after its start. */
+function omitSkippedInjections(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
+  const skipped = new Set(
+    events.flatMap((one) => (one.type === 'fault' && one.outcome === 'skipped' ? one.fault : [])),
+  );
+  return events.filter((one) => one.type !== 'inject' || !skipped.has(one.fault));
 }
 
 /**

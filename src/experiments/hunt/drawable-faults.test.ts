@@ -84,3 +84,21 @@ test('a running cluster gets a declared fault only by name', async () => {
   const system = await load({ faults: COMPACT }, { endpoints: 'http://127.0.0.1:1' });
   expect([listNames(system), listNames(system, 'compact')]).toEqual([[], ['compact']]);
 });
+
+test.each([
+  [['wipe'], undefined, ['one']],
+  [['wipe'], 'wipe', ['one']],
+  [['wipe'], 'wipe:during-faults', ['during-faults']],
+  [['wipe:during-faults'], undefined, ['one', 'during-faults']],
+  [['wipe:during-faults'], 'wipe', ['one', 'during-faults']],
+  [['wipe:one', 'wipe:during-faults'], undefined, ['one', 'during-faults']],
+])(
+  'survives %j with --nemesis %s gives the unrestricted wipes %j',
+  async (survives, named, shapes) => {
+    const system = await load({ survives });
+    const capabilities = new Set([...system.capabilities, 'wipe' as const]);
+    expect(listDrawableFaults({ ...system, capabilities }, named)).toMatchObject(
+      shapes.map((shape) => ({ kind: 'wipe', shape, isRestricted: false })),
+    );
+  },
+);

@@ -56,7 +56,10 @@ export function listDrawableFaults(
         requires: nemesis.requires,
         effects: listEffects(nemesis, one),
         hitsLeader: one.hitsLeader,
-        isRestricted: spec !== nemesis.kind && one.shape !== CUSTOM_FAULT_SHAPE.shape,
+        isRestricted:
+          spec !== nemesis.kind &&
+          one.shape !== CUSTOM_FAULT_SHAPE.shape &&
+          one.impliesKind !== true,
         ...(one.countsAs !== undefined && { countsAs: one.countsAs }),
         ...(one.isBeforeLoad === true && { isBeforeLoad: true }),
       })),
@@ -83,7 +86,7 @@ export function listDrawableFaults(
 
 /** Returns the entries of `survives`, and the faults that count as one of them or follow from one. */
 export function listSurvivedFaults(system: FaultSystem): readonly string[] {
-  const { survives = DEFAULT_SURVIVED_FAULTS } = system.target;
+  const survives = widenToImpliedKinds(system.target.survives ?? DEFAULT_SURVIVED_FAULTS);
   // The implied faults concern files, which the instances of a service do not have.
   const candidates = system.target.servers === undefined ? [...nemeses.values()] : [];
   const implied = candidates.flatMap(({ kind, shapes }) => {
@@ -99,6 +102,14 @@ export function listSurvivedFaults(system: FaultSystem): readonly string[] {
       .map(({ shape }) => `${kind}:${shape}`);
   });
   return [...new Set([...survives, ...implied, ...listMilderLinkFaults(system, survives)])];
+}
+
+/** See `NemesisShape.impliesKind`. */
+function widenToImpliedKinds(survives: readonly string[]): readonly string[] {
+  const implied = [...nemeses.values()].filter(({ kind, shapes }) =>
+    shapes.some((one) => one.impliesKind === true && survives.includes(`${kind}:${one.shape}`)),
+  );
+  return survives.map((spec) => implied.find(({ kind }) => namesKind([spec], kind))?.kind ?? spec);
 }
 
 /**

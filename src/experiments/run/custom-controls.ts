@@ -1,8 +1,11 @@
 import { CLIENTS_END } from '../../clusters/role-links.ts';
+import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster, LinkControl } from '../../contracts/cluster.ts';
 import type { FaultControls, FaultNode, LinkEnd } from '../../contracts/custom-nemesis.ts';
 import type { FaultEffect } from '../../contracts/fault-effects.ts';
 import type { Link, NodeId } from '../../contracts/names.ts';
+import type { InjectionContext } from '../../contracts/nemesis.ts';
+import { REMOVED_NODE_GRACE_NS } from '../../harness/client-router.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { errorMessage } from '../../lib/text.ts';
@@ -13,6 +16,14 @@ const RECORDED_ACTIONS_MAX = 20;
 const DELAY_MS_MAX = 60_000;
 /** The responses in between arrive, so that handshakes and retries can succeed. */
 const RESPONSE_LOSS_INTERVAL_NS = 100 * MILLISECOND;
+
+/** An erased node may serve an empty store, so the clients must have left it. */
+const ERASE_DELAY_NS = REMOVED_NODE_GRACE_NS + 200 * MILLISECOND;
+
+export type CustomFaultRun = InjectionContext & {
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+};
 
 /** Performs the requests of one custom fault on the cluster. Disposal undoes them. */
 export class CustomFaultControls implements AsyncDisposable {
@@ -26,23 +37,35 @@ export class CustomFaultControls implements AsyncDisposable {
   /** The requests run in order, even if the user's code does not await them. */
   #last: Promise<unknown> = Promise.resolve();
   #isDisposed = false;
+  readonly #run: CustomFaultRun;
+  readonly #declared: readonly FaultEffect[];
+  /** Held while a node is killed or paused. */
+  #lock: Disposable | undefined;
+  #lockWait: { readonly totalNs: number; readonly sinceNs?: number } = { totalNs: 0 };
 
-  constructor(cluster: Cluster) {
-    this.#cluster = cluster;
+  constructor(run: CustomFaultRun, declared: readonly FaultEffect[]) {
+    this.#run = run;
+    this.#cluster = run.cluster;
+    this.#declared = declared;
+  }
+
+  /** The time for which the requests have waited for other faults so far. */
+  get waitedNs(): number {
+    const { totalNs, sinceNs } = this.#lockWait;
+    return totalNs + (sinceNs === undefined ? 0 : this.#run.clock.now() - sinceNs);
   }
 
   readonly api: FaultControls = {
     kill: (node) =>
       this.#controlProcess('kill', node, async (id, processes) => {
         this.effects.add('may-crash-node').add('may-restart-node');
-        this.#paused.delete(id);
-        this.stopped.add(id);
-        await processes.kill(id);
+        await this.#kill(id, processes);
       }),
     start: (node) => this.#controlProcess('start', node, (id) => this.#start(id)),
     pause: (node) =>
       this.#controlProcess('pause', node, async (id, processes) => {
         if (this.stopped.has(id)) return;
+        await this.#lockNodes();
         this.effects.add('may-pause-node');
         this.#paused.add(id);
         await processes.pause(id);
@@ -86,16 +109,56 @@ export class CustomFaultControls implements AsyncDisposable {
         control.loseResponses?.(links, RESPONSE_LOSS_INTERVAL_NS),
       );
     },
+    erase: (node) => {
+      if (!mayEraseNodes(this.#declared))
+        throw new Error("cluster.erase needs effects: ['changes-members', 'may-erase-state']");
+      const files = requireControl('erase', this.#cluster.files);
+      if (this.#run.view().voters.includes(this.#toId('erase', node)))
+        throw new RangeError(
+          `cluster.erase needs a node that reportMembers has left out, not ${node.id}`,
+        );
+      return this.#controlProcess('erase', node, async (id, processes) => {
+        await this.#run.clock.sleep(ERASE_DELAY_NS);
+        await this.#kill(id, processes);
+        {
+          await using stored = await files.open(id);
+          await stored.removeAll();
+        }
+        await this.#start(id);
+      });
+    },
   };
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isDisposed = true;
     await this.#last;
+    using _lock = this.#lock;
     await awaitAllSettled([
       this.#cuts.disposeAsync(),
       ...Array.from(this.#paused, (id) => this.#resume(id)),
       ...Array.from(this.stopped, (id) => this.#start(id)),
     ]);
+  }
+
+  async #lockNodes(): Promise<void> {
+    const { overlap, clock } = this.#run;
+    if (this.#lock !== undefined || overlap === undefined) return;
+    this.#lockWait = { ...this.#lockWait, sinceNs: clock.now() };
+    this.#lock = await overlap.lockNodes();
+    this.#lockWait = { totalNs: this.waitedNs };
+  }
+
+  #unlockIfAllRun(): void {
+    if (this.stopped.size + this.#paused.size > 0) return;
+    this.#lock?.[Symbol.dispose]();
+    this.#lock = undefined;
+  }
+
+  async #kill(id: NodeId, processes: NonNullable<Cluster['processes']>): Promise<void> {
+    await this.#lockNodes();
+    this.#paused.delete(id);
+    this.stopped.add(id);
+    await processes.kill(id);
   }
 
   async #start(id: NodeId): Promise<void> {
@@ -139,7 +202,9 @@ export class CustomFaultControls implements AsyncDisposable {
   ): Promise<void> {
     const processes = requireControl(name, this.#cluster.processes);
     const id = this.#toId(name, node);
-    return this.#enqueue(`${name} ${id}`, () => act(id, processes));
+    return this.#enqueue(`${name} ${id}`, () =>
+      act(id, processes).finally(() => this.#unlockIfAllRun()),
+    );
   }
 
   #enqueue(action: string, act: () => Promise<void>): Promise<void> {
@@ -165,6 +230,10 @@ export class CustomFaultControls implements AsyncDisposable {
     if (id !== undefined) return id;
     throw new TypeError(`cluster.${name} needs an element of nodes, not ${formatValue(node)}`);
   }
+}
+
+export function mayEraseNodes(effects: readonly FaultEffect[]): boolean {
+  return effects.includes('changes-members') && effects.includes('may-erase-state');
 }
 
 function requireControl<Control>(name: string, control: Control | undefined): Control {

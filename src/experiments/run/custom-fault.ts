@@ -1,6 +1,4 @@
 import { getField } from '../../../nemesis/fault-value.ts';
-import type { Clock } from '../../contracts/clock.ts';
-import type { Cluster } from '../../contracts/cluster.ts';
 import type {
   CustomFaultReport,
   FaultContext,
@@ -9,17 +7,20 @@ import type {
 } from '../../contracts/custom-nemesis.ts';
 import type { FaultEffect } from '../../contracts/fault-effects.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import type { ActiveFault, InjectionContext, ResolvedFault } from '../../contracts/nemesis.ts';
+import type { ActiveFault, ResolvedFault } from '../../contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { withErrorLocation } from '../../lib/modules/error-location.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { formatError, formatValue } from '../../targets/file/error-text.ts';
 import { type UserCodeBoundary, UserCodeTimeoutError } from '../../targets/file/user-code.ts';
-import { CustomFaultControls } from './custom-controls.ts';
+import { CustomFaultControls, type CustomFaultRun } from './custom-controls.ts';
+import { ReportedMembers } from './custom-members.ts';
 import { addressOf } from '../../lib/endpoint.ts';
 
 const POLL_INTERVAL_NS = 50 * MILLISECOND;
+const RETRY_INTERVAL_NS = 200 * MILLISECOND;
 /** A replay starts the fault at its recorded time, at which an election may be in progress. */
 const LEADER_WAIT_NS = 5 * SECOND;
 /** The time before the heal in which a node may exit at the request of the fault. */
@@ -35,8 +36,10 @@ export interface CustomFaultSource {
   readonly code: UserCodeBoundary;
   /** The time limit of each call. */
   readonly timeoutNs: number;
-  /** Whether a node may exit during the fault. The heal then starts it. */
-  readonly mayEndNodes: boolean;
+  /** The declared effects, and those that they imply. */
+  readonly effects: readonly FaultEffect[];
+  /** Whether the run proves nothing unless this injection reaches the store. */
+  readonly isNeeded: boolean;
   /**
    * The name in the target's `faults`. Under other faults, a store may refuse such an operation in any
    * way, so every error of a call counts as a network error.
@@ -44,17 +47,17 @@ export interface CustomFaultSource {
   readonly declaredAs?: string;
 }
 
-type CustomFaultRun = InjectionContext & { readonly cluster: Cluster; readonly clock: Clock };
-
 /** One injection of a user's fault. Disposal heals it. */
 export class CustomFault implements ActiveFault {
   done: Promise<void> = Promise.resolve();
+  skipReason: string | undefined;
   readonly #source: CustomFaultSource;
   readonly #run: CustomFaultRun;
   readonly #controls: CustomFaultControls;
   readonly #random: SeededRandomGenerator;
   /** All calls get the same objects, so that `===` compares nodes. */
   readonly #nodes: readonly (FaultNode & { readonly id: NodeId })[];
+  readonly #members: ReportedMembers | undefined;
   #injected: unknown;
   #injectError: string | undefined;
   #hasEvidence: boolean | undefined;
@@ -63,11 +66,15 @@ export class CustomFault implements ActiveFault {
   #mistake: unknown;
   #isActive = false;
   #isHealPostponed = false;
+  #isFinishing = false;
 
   constructor(source: CustomFaultSource, { value }: ResolvedFault, run: CustomFaultRun) {
     this.#source = source;
     this.#run = run;
-    this.#controls = new CustomFaultControls(run.cluster);
+    this.#controls = new CustomFaultControls(run, source.effects);
+    this.#members = source.effects.includes('changes-members')
+      ? new ReportedMembers(run)
+      : undefined;
     const { roles } = run.view();
     this.#nodes = run.cluster.nodes.map((id) => {
       const role = roles?.[id]?.name;
@@ -83,6 +90,7 @@ export class CustomFault implements ActiveFault {
       ...(this.#injectError !== undefined && { error: this.#injectError }),
       ...(this.#hasEvidence !== undefined && { hasEvidence: this.#hasEvidence }),
       ...(this.#evidenceError !== undefined && { evidenceError: this.#evidenceError }),
+      ...(this.#members && { members: this.#members.describe() }),
     };
   }
 
@@ -90,9 +98,18 @@ export class CustomFault implements ActiveFault {
     return [...this.#controls.effects];
   }
 
+  get hasReachedStore(): boolean {
+    return (this.skipReason ?? this.#injectError) === undefined && this.#hasEvidence !== false;
+  }
+
+  /** Whether a node may exit during the fault. The heal then starts it. */
+  get #mayEndNodes(): boolean {
+    return this.#source.effects.includes('may-restart-node');
+  }
+
   /** See `Nemesis.absorbExit`. */
   absorbExit(node: NodeId): boolean {
-    if (!this.#isActive || !this.#source.mayEndNodes) return false;
+    if (!this.#isActive || !this.#mayEndNodes) return false;
     this.#controls.stopped.add(node);
     return true;
   }
@@ -112,23 +129,71 @@ export class CustomFault implements ActiveFault {
     }
     this.#isActive = true;
     try {
-      // An interruption must wait for this call, or the fault could begin after its heal.
-      this.#injected = await this.#call((one, context) => one.inject(context));
+      await this.#injectUntilReached();
     } catch (error) {
-      this.#injectError = this.#describeError(error);
-      if ((error instanceof UserCodeTimeoutError && !isDeclared) || !this.#isTransient(error)) {
-        // The first error is the cause of any further one.
-        await this[Symbol.asyncDispose]().catch(() => {});
-        throw this.#toUserError('inject', error);
-      }
+      // The first error is the cause of any further one.
+      await this[Symbol.asyncDispose]().catch(() => {});
+      throw this.#toUserError('inject', error);
     }
-    this.done = this.#waitForEffect();
+    if (this.skipReason === undefined) this.done = this.#waitForEffect();
+    else this.#isActive = false;
+  }
+
+  /** Heals and repeats an injection on which the run depends, while another fault explains its failure. */
+  async #injectUntilReached(): Promise<void> {
+    const { clock, signal } = this.#run;
+    const endNs = clock.now() + EVIDENCE_WAIT_SHARE * this.#source.timeoutNs;
+    for (;;) {
+      const calledNs = clock.now();
+      await this.#injectOnce();
+      const isRepeated =
+        this.#injectError !== undefined &&
+        this.#source.isNeeded &&
+        this.#wasDisturbed(calledNs) &&
+        this.#controls.actions.length === 0 &&
+        clock.now() < endNs;
+      if (!isRepeated) return;
+      await this.#heal(true);
+      await clock.sleep(RETRY_INTERVAL_NS, signal);
+      if (this.#isHealPostponed || signal.aborted) return;
+    }
+  }
+
+  async #injectOnce(): Promise<void> {
+    const calledNs = this.#run.clock.now();
+    let reason: string | undefined;
+    const skip = (given: unknown): never => {
+      if (typeof given !== 'string') throw new TypeError('skip needs a reason');
+      if (this.#hasActed) throw new Error('skip must precede all changes to the cluster');
+      reason = escapeToOneLine(given);
+      throw new Error(`skipped: ${reason}`);
+    };
+    try {
+      // An interruption must wait for this call, or the fault could begin after its heal.
+      this.#injected = await this.#call((one, context) => one.inject({ ...context, skip }));
+      this.#injectError = undefined;
+    } catch (error) {
+      // An earlier attempt may have had an effect, so its error stays.
+      if (reason !== undefined && !this.#hasActed) {
+        if (this.#injectError === undefined) this.skipReason = reason;
+        return;
+      }
+      this.#injectError = this.#describeError(error);
+      this.#members?.forgetReport();
+      const hangs = error instanceof UserCodeTimeoutError && this.#source.declaredAs === undefined;
+      if (!this.#isTransient(error, calledNs) || (hangs && !this.#wasDisturbed(calledNs)))
+        throw error;
+    }
+  }
+
+  get #hasActed(): boolean {
+    return this.#controls.actions.length > 0 || this.#members?.describe().hasChanged === true;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await using _controls = this.#controls;
     try {
-      if (this.#isActive) await this.#heal(this.#mayPostponeHeal);
+      if (this.#isActive) await this.#heal(true);
     } finally {
       this.#isActive = false;
     }
@@ -137,16 +202,12 @@ export class CustomFault implements ActiveFault {
 
   /** Must be called when all other faults have healed. */
   async finishPostponedHeal(): Promise<void> {
-    if (this.#isHealPostponed) await this.#heal(false);
-  }
-
-  /** An overlapping fault may keep a node down for longer than the time limit of the heal. */
-  get #mayPostponeHeal(): boolean {
-    return this.#source.declaredAs !== undefined && this.#run.planned.lane !== undefined;
+    this.#isFinishing = this.#isHealPostponed;
+    if (this.#isFinishing) await this.#heal(false);
   }
 
   async #waitForEffect(): Promise<void> {
-    const { definition, timeoutNs, mayEndNodes } = this.#source;
+    const { definition, timeoutNs } = this.#source;
     const { clock, signal } = this.#run;
     const endNs = clock.now() + EVIDENCE_WAIT_SHARE * timeoutNs;
     if (definition.evidence !== undefined && this.#injectError === undefined) {
@@ -158,11 +219,12 @@ export class CustomFault implements ActiveFault {
         this.#hasEvidence = await this.#readEvidence();
       }
     }
-    if (mayEndNodes) await clock.sleep(EXIT_WAIT_NS, signal);
+    if (this.#mayEndNodes) await clock.sleep(EXIT_WAIT_NS, signal);
   }
 
   async #readEvidence(): Promise<boolean> {
-    const { signal } = this.#run;
+    const { signal, clock } = this.#run;
+    const calledNs = clock.now();
     this.#evidenceError = undefined;
     try {
       const seen = await this.#call(
@@ -173,25 +235,36 @@ export class CustomFault implements ActiveFault {
       this.#mistake = `its result is ${formatValue(seen)}, expected true or false`;
     } catch (error) {
       if (signal.aborted) return false;
-      if (this.#isTransient(error)) this.#evidenceError = this.#describeError(error);
+      if (this.#isTransient(error, calledNs)) this.#evidenceError = this.#describeError(error);
       else this.#mistake = error;
     }
     return false;
   }
 
-  /** Repeats the heal while another fault keeps its node from responding. */
+  /**
+   * Repeats the heal while another fault keeps its node from responding.
+   *
+   * @param mayPostpone - an overlapping fault may keep a node down for longer than the time limit
+   */
   async #heal(mayPostpone: boolean): Promise<void> {
-    const { clock } = this.#run;
+    const { clock, overlap } = this.#run;
     for (const endNs = clock.now() + this.#source.timeoutNs; ;) {
+      const calledNs = clock.now();
       try {
-        return void (await this.#call((one, context) => one.heal?.(context, this.#injected)));
+        await this.#call((one, context) => one.heal?.(context, this.#injected));
+        this.#isHealPostponed = false;
+        return;
       } catch (error) {
         const isOver = clock.now() >= endNs;
-        if (!this.#isTransient(error) || (isOver && !mayPostpone))
+        const isExplained =
+          this.#source.declaredAs === undefined
+            ? this.#wasDisturbed(calledNs)
+            : overlap !== undefined;
+        if (!this.#isTransient(error, calledNs) || (isOver && !(mayPostpone && isExplained)))
           throw this.#toUserError('heal', error);
         this.#isHealPostponed = isOver;
         if (isOver) return;
-        await clock.sleep(4 * POLL_INTERVAL_NS);
+        await clock.sleep(RETRY_INTERVAL_NS);
       }
     }
   }
@@ -204,18 +277,38 @@ export class CustomFault implements ActiveFault {
     const { voters, leader } = this.#run.view();
     const context: FaultContext = {
       nodes: this.#nodes.filter(({ id }) => voters.includes(id)),
+      spares: this.#nodes.filter(({ id }) => !voters.includes(id)),
       leader: this.#nodes.find(({ id }) => id === leader),
       random: this.#random,
       cluster: this.#controls.api,
+      reportMembers: (members) => {
+        if (this.#members === undefined)
+          throw new Error("reportMembers needs the effect 'changes-members'");
+        // A call that has timed out may continue, and must not replace the report of a later fault.
+        if (this.#isActive || this.#isFinishing) this.#members.report(members);
+      },
+      skip: () => {
+        throw new Error('only inject can call skip');
+      },
     };
-    return code.runWithTimeout(timeoutNs / MILLISECOND, () => act(definition, context), signal);
+    const { waitedNs } = this.#controls;
+    return code.runWithTimeout(
+      timeoutNs / MILLISECOND,
+      () => act(definition, context),
+      signal,
+      () => (this.#controls.waitedNs - waitedNs) / MILLISECOND,
+    );
   }
 
-  /** Returns whether another fault may explain the error. */
-  #isTransient(error: unknown): boolean {
-    return this.#source.declaredAs === undefined
-      ? isNetworkError(error)
-      : !(error instanceof UserError);
+  #wasDisturbed(sinceNs: number): boolean {
+    return this.#run.overlap?.hasStoppedNodesSince(sinceNs) === true;
+  }
+
+  /** Returns whether another fault may explain the error of a call. */
+  #isTransient(error: unknown, calledNs: number): boolean {
+    return this.#source.declaredAs !== undefined || this.#wasDisturbed(calledNs)
+      ? !(error instanceof UserError)
+      : isNetworkError(error);
   }
 
   #describeError(error: unknown): string {

@@ -107,10 +107,9 @@ function findDefinitionProblem(exported: unknown): string | undefined {
     : `effects is ${formatValue(effects)}, expected a list of ${known.join(', ')}`;
 }
 
-function toNemesis(source: Omit<CustomFaultSource, 'mayEndNodes'>): Nemesis {
+function toNemesis(source: Omit<CustomFaultSource, 'effects' | 'isNeeded'>): Nemesis {
   const { definition, code, declaredAs } = source;
   const effects = listEffects({ effects: definition.effects ?? [] });
-  const mayEndNodes = effects.includes('may-restart-node');
   const injected: CustomFault[] = [];
   return {
     kind: declaredAs ?? code.file,
@@ -121,7 +120,9 @@ function toNemesis(source: Omit<CustomFaultSource, 'mayEndNodes'>): Nemesis {
     shapes: [declaredAs === undefined ? CUSTOM_FAULT_SHAPE : DECLARED_FAULT_SHAPE],
     async inject(cluster, fault, _shape, clock, context) {
       const run = { cluster, clock, ...defined(context, 'a custom fault needs its context') };
-      const active = new CustomFault({ ...source, mayEndNodes }, fault, run);
+      const isNeeded =
+        run.planned.isOptional !== true && !injected.some((one) => one.hasReachedStore);
+      const active = new CustomFault({ ...source, effects, isNeeded }, fault, run);
       injected.push(active);
       await active.inject();
       return active;

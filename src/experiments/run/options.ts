@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import type { UpgradeVersionPair } from '../../contracts/machine.ts';
-import type { PlannedFault } from '../../contracts/nemesis.ts';
+import type { Nemesis, PlannedFault } from '../../contracts/nemesis.ts';
 import { STORAGE_MODELS, type StorageModel } from '../../contracts/storage.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { READ_ROUTING_MODES, type ReadRoutingMode } from '../../harness/interpreter/placement.ts';
@@ -24,6 +24,7 @@ import { ONE_WAY_PARTITION } from '../../../nemesis/partition.ts';
 import { normalizeName } from '../../../checker/startup.ts';
 import { namedWorkloads } from '../../../workloads/index.ts';
 import { isModulePath } from '../../lib/module-path.ts';
+import type { ClusterKind } from './cluster-kinds/kind.ts';
 import { addCustomNemeses } from './custom-nemesis.ts';
 import { loadWorkloadFile } from './custom-workload.ts';
 import { planAudit } from './audit-plan.ts';
@@ -452,26 +453,33 @@ function overlapWithoutNemesisError(): Error {
 const DEFAULT_SPARE_NODES = 2;
 const SPARE_NODES_MAX = 4;
 
-/** Returns the value of `--spares`, or a default if the run has membership faults. */
+/** Returns the value of `--spares`, or a default if the run has faults that change the members. */
 function countSpareNodes(
   { spares, nemesis, schedule }: RunFlags,
-  { clusterKind, capabilities, target }: SystemUnderTest,
+  { clusterKind, capabilities, target, nemeses: known }: SystemUnderTest,
 ): number {
-  const canChange = capabilities.has('membership');
+  const usesSpares = ({ effects, requires }: Nemesis): boolean =>
+    effects.includes('changes-members') && capabilities.has(requires) && hasSpares(clusterKind);
+  const changing = [...known.values()].filter(usesSpares).map(({ kind }) => kind);
   if (spares === undefined) {
     const specs = nemesis.split(',').map((spec) => spec.trim().split(':')[0] ?? '');
     const kinds = schedule === undefined ? specs : readScheduledFaultKinds(schedule);
-    const changesMembership = kinds.some((kind) => nemeses.get(kind)?.requires === 'membership');
-    return changesMembership && canChange ? DEFAULT_SPARE_NODES : 0;
+    return kinds.some((kind) => changing.includes(kind)) ? DEFAULT_SPARE_NODES : 0;
   }
   const count = parseIntegerFlag('--spares', spares, { min: 0, max: SPARE_NODES_MAX });
-  if (count === 0 || canChange) return count;
+  if (count === 0 || changing.length > 0) return count;
   throw usageError({
     code: 'GONG-E165',
     what: `--spares ${spares} cannot be used with ${clusterKind.startsNodes ? target.name : clusterKind.flag}`,
     why: 'spare nodes are useful only if Gong can change the cluster membership',
-    fix: 'remove --spares',
+    fix: hasSpares(clusterKind)
+      ? 'remove --spares, define admin in the target file, or declare the effect changes-members in a custom fault'
+      : 'remove --spares',
   });
+}
+
+function hasSpares({ capabilities, nodeCount }: ClusterKind): boolean {
+  return capabilities.has('membership') && nodeCount === undefined;
 }
 
 function listRequestedFaults({ nemesis, auditFaults = '', schedule }: RunFlags): readonly string[] {

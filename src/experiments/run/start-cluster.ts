@@ -13,6 +13,7 @@ import { findShape } from '../../harness/faults/selection.ts';
 import { assignRoles, CLIENTS_ROLE } from '../../lib/roles.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { LaunchContext } from './cluster-kinds/kind.ts';
+import { mayEraseNodes } from './custom-controls.ts';
 import { refuseDataLoss } from './data-loss.ts';
 import type { RunConfig } from './options.ts';
 import { withInstanceRestarts } from '../../clusters/service/instance-restarter.ts';
@@ -36,6 +37,7 @@ export async function startCluster(options: StartClusterOptions): Promise<Cluste
   const absorbing = [...new Set(faults)].filter((one) => one.absorbExit !== undefined);
   // A custom fault may cut links.
   if (absorbing.length > 0) uses.add('links');
+  if (absorbing.some(({ effects }) => mayEraseNodes(effects))) uses.add('wipe');
   const parts = { target, clock, signal };
   const started = await clusterKind.launch({ ...options, faults, uses });
   const launched =

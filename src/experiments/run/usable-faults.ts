@@ -68,7 +68,9 @@ export function adaptShapesToTarget(
   specs: string,
 ): NemesesByKind {
   const adapted = adaptDamageToTarget(target, allowPartitionsOfTwoNodes(target, all));
-  const nemeses = mapShapes(adapted, (one) => adaptShapesToBackends(target, one));
+  const nemeses = mapShapes(includeSurvivedShapes(target, adapted), (one) =>
+    adaptShapesToBackends(target, one),
+  );
   if (target.hasLeader === true) return nemeses;
   // A fixed primary can be identified, but there is no failover if it is hit.
   const isPossible = ({ hitsLeader, needsLeader = false }: NemesisShape): boolean =>
@@ -176,6 +178,17 @@ function adaptDamageToTarget(target: Target, nemeses: NemesesByKind): NemesesByK
     requires === 'damage'
       ? shapes.map((one) => ({ ...one, isOnlyByName: !PATTERN_SHAPES.includes(one.shape) }))
       : shapes,
+  );
+}
+
+/** See `NemesisShape.impliesKind`. */
+function includeSurvivedShapes({ survives = [] }: Target, nemeses: NemesesByKind): NemesesByKind {
+  return mapShapes(nemeses, ({ kind, shapes }) =>
+    shapes.map((one) =>
+      one.impliesKind === true && survives.includes(`${kind}:${one.shape}`)
+        ? { ...one, isOnlyByName: false }
+        : one,
+    ),
   );
 }
 

@@ -6,8 +6,10 @@ import type { InjectedFault } from '../../contracts/evidence.ts';
 import type {
   ActiveFault,
   ClusterView,
+  InjectionContext,
   Nemesis,
   NemesisShape,
+  OverlapContext,
   PlannedFault,
   ResolvedFault,
 } from '../../contracts/nemesis.ts';
@@ -69,6 +71,7 @@ export interface InjectionDependencies extends FailoverTimeouts {
   readonly clients?: GoalClients | undefined;
   /** Called before the heal of a fault; the fault stays active until the result resolves. */
   readonly beforeHeal?: ((signal: AbortSignal) => Promise<void>) | undefined;
+  readonly overlap?: OverlapContext | undefined;
 }
 
 /** A planned fault, and the nemesis that injects it. */
@@ -184,7 +187,7 @@ export class FaultInjection {
    * Injects the fault, holds it until its end or until `signal` aborts, and always heals it.
    *
    * @param markActive - called when the fault takes effect; the result is disposed before the heal
-   * @returns false if `signal` aborted before the injection
+   * @returns false if `signal` aborted before the injection, or if the fault did not apply
    * @throws UserError (`infrastructure`, GONG-E034) if the fault does not take effect or heal
    */
   async run(signal: AbortSignal, markActive: () => Disposable): Promise<boolean> {
@@ -203,7 +206,7 @@ export class FaultInjection {
     healing.defer(() => phases?.recordFaultHeal(fault, clock.now()));
     // The probe of a paused node ends only after the heal.
     const probes = healing.use(new AsyncDisposableStack());
-    const context = { planned, signal, view: () => this.#observeCluster() };
+    const context = this.#createContext(signal);
     const injected = await this.#runFaultStep('take effect', () =>
       nemesis.inject(cluster, resolved, planned.shape, clock, context),
     );
@@ -220,6 +223,7 @@ export class FaultInjection {
         };
       }
     });
+    if (injected.skipReason !== undefined) return false;
     healing.use(markActive());
     const { victims } = resolved;
     const value = this.#value;
@@ -246,6 +250,25 @@ export class FaultInjection {
     const seen = { requestedNs, startedNs, releasedNs, healedNs, election, links, responding };
     this.#timeline = { ...seen, admin: admin?.collectChangeEvidence(), goal: goal.progress };
     return true;
+  }
+
+  /** See `ActiveFault.skipReason`. */
+  get skipReason(): string | undefined {
+    return this.#observed?.skipReason;
+  }
+
+  #createContext(signal: AbortSignal): InjectionContext {
+    const { cluster, observer, overlap } = this.#ports;
+    return {
+      planned: this.#step.planned,
+      signal,
+      overlap,
+      view: () => this.#observeCluster(),
+      reportMembers(voters) {
+        cluster.membership?.recordVoters?.(voters);
+        observer.recordVoters(voters);
+      },
+    };
   }
 
   get #stopsVictims(): boolean {

@@ -5,8 +5,9 @@ import { pause } from '../../../nemesis/pause.ts';
 import { nodeId } from '../../contracts/names.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
-import { areInConflict, SharedProcessControl } from './overlap.ts';
-import { nemeses } from '../../../nemesis/index.ts';
+import { findConflict, SharedProcessControl } from './overlap.ts';
+import { lookUpShape, nemeses } from '../../../nemesis/index.ts';
+import { type FaultEffect, listEffects } from '../../contracts/fault-effects.ts';
 import { defined } from '../../lib/assert.ts';
 
 test('a node is down or paused exactly while a fault holds it, in any order of heals', async () => {
@@ -35,24 +36,41 @@ test('a node is down or paused exactly while a fault holds it, in any order of h
   );
 });
 
+/** `operation:EFFECT` stands for a custom fault. */
+function toFault(name: string) {
+  const [kind = '', shape = ''] = name.split(':');
+  if (kind === 'operation') {
+    const effects = listEffects({ effects: shape === '' ? [] : [shape as FaultEffect] });
+    return { nemesis: defined(nemeses.get('exec'), 'exec'), effects };
+  }
+  const nemesis = defined(nemeses.get(kind), kind);
+  return { nemesis, effects: listEffects(nemesis, lookUpShape({ kind, shape })) };
+}
+
 test.each([
-  ['links', 'processes', false],
-  ['processes', 'processes', false],
-  ['membership', 'processes', false],
-  ['links', 'restarts', false],
-  ['processes', 'restarts', true],
-  ['damage', 'disks', true],
-  ['membership', 'leadership', true],
-  ['hooks', 'hooks', true],
-  ['links', 'wipe', true],
-] as const)('faults that use %s and %s conflict: %s', (first, second, expected) => {
-  const findFault = (capability: string) => {
-    const nemesis = defined(
-      nemeses.values().find(({ requires }) => requires === capability),
-      capability,
-    );
-    return { nemesis, effects: nemesis.effects };
-  };
-  const [one, other] = [findFault(first), findFault(second)];
-  expect([areInConflict(one, other), areInConflict(other, one)]).toEqual([expected, expected]);
+  ['partition', 'kill', undefined],
+  ['kill', 'pause', undefined],
+  ['membership', 'kill', undefined],
+  ['partition', 'rolling', undefined],
+  ['kill', 'rolling', 'stops-nodes'],
+  ['damage', 'power', 'stops-nodes'],
+  ['membership', 'transfer', 'same-control'],
+  ['operation', 'operation', 'same-control'],
+  ['operation', 'crash-point', undefined],
+  ['operation', 'power', undefined],
+  ['operation:changes-members', 'rolling', undefined],
+  ['operation:changes-members', 'membership', 'same-control'],
+  ['operation:may-crash-node', 'disk', 'stops-nodes'],
+  ['operation:may-pause-node', 'rolling', 'stops-nodes'],
+  ['exec', 'power', 'stops-nodes'],
+  ['partition', 'wipe:one', 'needs-health'],
+  ['partition', 'wipe:during-faults', undefined],
+  ['kill', 'wipe:during-faults', undefined],
+  ['operation', 'wipe:during-faults', undefined],
+  ['power', 'wipe:during-faults', 'stops-nodes'],
+  ['membership', 'wipe:during-faults', 'erases-state'],
+  ['wipe:during-faults', 'wipe:during-faults', 'erases-state'],
+] as const)('the conflict of %s and %s is %s', (first, second, expected) => {
+  const [one, other] = [toFault(first), toFault(second)];
+  expect([findConflict(one, other), findConflict(other, one)]).toEqual([expected, expected]);
 });

@@ -18,24 +18,64 @@ const ADMIN_CAPABILITIES: ReadonlySet<Capability> = new Set<Capability>([
 
 type Fault = Pick<PlannedFaultWithNemesis, 'nemesis' | 'effects'>;
 
-/** Returns whether a fault may kill and pause nodes, as a custom fault can. */
+/** Why two faults cannot overlap. */
+export type FaultConflict =
+  | 'needs-health'
+  | 'erases-state'
+  | 'same-control'
+  | 'stops-nodes'
+  | 'ends-load';
+
+/** Returns whether a fault may kill and pause nodes through `SharedProcessControl`. */
 export function controlsProcesses(requires: Capability): boolean {
-  return requires === 'processes' || requires === 'hooks';
+  return requires === 'processes' || requires === 'hooks' || requires === 'wipe';
+}
+
+/** Returns whether a fault must hold the `NodeControlLock` from its start to its heal. */
+export function controlsNodes({ nemesis }: Fault): boolean {
+  return NODE_CONTROLLING_CAPABILITIES.has(nemesis.requires);
+}
+
+export function mayStopNodes({ effects }: Pick<Fault, 'effects'>): boolean {
+  return effects.includes('may-restart-node') || effects.includes('may-pause-node');
+}
+
+/** Returns whether a fault could remove a copy of the data that a wiped node still needs. */
+export function needsRestoredNodes({ effects }: Fault): boolean {
+  return effects.includes('may-erase-state') || effects.includes('changes-members');
 }
 
 /**
- * Returns whether two faults must not be active together, given their effects and capabilities.
- * Link faults compose, and `SharedProcessControl` lets kills and pauses compose.
+ * Returns why two faults must not be active together, given their effects and capabilities. Link
+ * faults compose, and `SharedProcessControl` lets kills and pauses compose.
+ *
+ * @param endsLoad - whether one of the faults may last until all other faults have had their turn.
+ *   It would then block for ever a fault that waits for the `NodeControlLock` or for a restoration,
+ *   so every such wait is a conflict
  */
-export function areInConflict(first: Fault, second: Fault): boolean {
-  if ([...first.effects, ...second.effects].includes('deletes-data')) return true;
-  const [one, other] = [first.nemesis.requires, second.nemesis.requires];
-  const excludes = (a: Capability, b: Capability): boolean =>
-    (a === b && (a === 'hooks' || a === 'clocks')) ||
-    (ADMIN_CAPABILITIES.has(a) && ADMIN_CAPABILITIES.has(b)) ||
-    (NODE_CONTROLLING_CAPABILITIES.has(a) &&
-      (controlsProcesses(b) || NODE_CONTROLLING_CAPABILITIES.has(b)));
-  return excludes(one, other) || excludes(other, one);
+export function findConflict(
+  first: Fault,
+  second: Fault,
+  endsLoad: boolean = false,
+): FaultConflict | undefined {
+  const holds = (test: (one: Fault, other: Fault) => boolean): boolean =>
+    test(first, second) || test(second, first);
+  const usesProcesses = (one: Fault): boolean =>
+    one.nemesis.requires === 'hooks' ? mayStopNodes(one) : controlsProcesses(one.nemesis.requires);
+  const isWipe = ({ effects }: Fault): boolean => effects.includes('deletes-data');
+  const isAdmin = ({ nemesis, effects }: Fault): boolean =>
+    ADMIN_CAPABILITIES.has(nemesis.requires) || effects.includes('changes-members');
+  const { requires } = first.nemesis;
+  if (holds(({ effects }) => effects.includes('needs-healthy-cluster'))) return 'needs-health';
+  if (holds((one, other) => isWipe(one) && needsRestoredNodes(other))) return 'erases-state';
+  if (requires === second.nemesis.requires && (requires === 'hooks' || requires === 'clocks'))
+    return 'same-control';
+  if (isAdmin(first) && isAdmin(second)) return 'same-control';
+  if (holds((one, other) => controlsNodes(one) && (controlsNodes(other) || usesProcesses(other))))
+    return 'stops-nodes';
+  const mayBlock = (one: Fault, other: Fault): boolean =>
+    isWipe(one) || (controlsNodes(one) && other.nemesis.requires === 'hooks');
+  return endsLoad && holds(mayBlock) ? 'ends-load' : undefined;
 }
 
 /**

@@ -1,6 +1,11 @@
 import { listEffects } from '../../contracts/fault-effects.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import type { Nemesis, PlannedFault, ResolvedFault } from '../../contracts/nemesis.ts';
+import type {
+  Nemesis,
+  OverlapContext,
+  PlannedFault,
+  ResolvedFault,
+} from '../../contracts/nemesis.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
@@ -20,16 +25,24 @@ import {
 import { LeaderAimer } from './aim.ts';
 import { type FailoverHistory, lacksFailover } from './goal-pursuit.ts';
 import { type LoadEnding, reachesEndOfLoad } from './last-fault.ts';
-import { areInConflict, controlsProcesses, SharedProcessControl } from './overlap.ts';
+import { NodeControlLock } from './node-control-lock.ts';
+import {
+  controlsNodes,
+  controlsProcesses,
+  findConflict,
+  mayStopNodes,
+  needsRestoredNodes,
+  SharedProcessControl,
+} from './overlap.ts';
 import { FINAL_RECOVERY_NS } from './plan.ts';
+import { PreventedOverlaps } from './prevented-overlaps.ts';
+import { waitForRestoration } from './restoration.ts';
 import { findShape } from './selection.ts';
 import { FaultTriggers } from './triggers.ts';
 import { chooseVictims, waitLimitNs } from './victims.ts';
 
 /** How long a fault waits for the cluster to recover from the previous fault. */
 const CLUSTER_SETTLE_TIMEOUT_NS = 10 * SECOND;
-/** How long a wiped node may need to recover. It receives all data again, while the load continues. */
-const RESTORE_TIMEOUT_NS = 30 * SECOND;
 /** The time between a heal and the start of the next fault when the plan is behind schedule. */
 const FAULT_GAP_NS = SECOND;
 /** Optional faults that have queued up behind a slow one would prolong the run. */
@@ -47,6 +60,9 @@ export interface NemesisRunnerOptions extends InjectionDependencies {
   readonly ending?: LoadEnding | undefined;
   /** Resolves when the store has recovered from the earlier rounds, or has evidently stalled. */
   readonly beforeRound?: ((signal: AbortSignal) => Promise<void>) | undefined;
+  /** `RunOptions` documents these two callbacks. */
+  readonly onSkip?: ((text: string) => void) | undefined;
+  readonly onPreventedOverlap?: ((text: string) => void) | undefined;
   /** See `Target.survivesPowerFailure`. */
   readonly survivesPowerFailure?: boolean | undefined;
   /** Called before a fault that may erase the state of these nodes; disposed after its heal. */
@@ -60,6 +76,8 @@ export interface ActiveFault extends FaultIdentity {
   /** Whether all other nodes stay connected and at full speed. */
   readonly sparesOthers: boolean;
   readonly erasesState: boolean;
+  /** Set if the fault does nothing but request other members. */
+  readonly onlyChangesMembers?: boolean;
 }
 
 /** An overlapping fault that is due or active. */
@@ -94,6 +112,10 @@ export class NemesisRunner {
   #membershipChangedNs = -Infinity;
   readonly #due = new Set<DueFault>();
   readonly #processes: SharedProcessControl;
+  readonly #prevented = new PreventedOverlaps();
+  readonly #nodeLock = new NodeControlLock((waiting, holder) =>
+    this.#prevented.record(waiting, holder, 'stops-nodes'),
+  );
   readonly #aimer: LeaderAimer;
   readonly #failovers: FailoverHistory = {
     hasWaitedInVain: false,
@@ -113,8 +135,12 @@ export class NemesisRunner {
   #finalPids: ReadonlyMap<string, number | undefined> = new Map();
   /** Whether a wiped node has failed to catch up. No further fault starts then. */
   #isDataAtRisk = false;
-  /** When the last heal finished. */
+  /** Set from the start of a wipe until its victims are restored, or have failed to catch up. */
+  #restoration: Promise<void> | undefined;
+  /** When the last heal or restoration finished. */
   #healedNs: number;
+  /** When the last fault ended, and when the last one ended that may have stopped a node. */
+  readonly #endedNs = { any: -Infinity, stopping: -Infinity };
 
   constructor(options: NemesisRunnerOptions) {
     this.#options = options;
@@ -179,6 +205,8 @@ export class NemesisRunner {
       previousEndNs = planned.atNs + planned.durationNs;
     }
     await Promise.all(scheduled);
+    await this.#restoration;
+    for (const sentence of this.#prevented.describe()) this.#options.onPreventedOverlap?.(sentence);
     const { nodes, processes } = this.#options.cluster;
     this.#finalPids = new Map(nodes.map((node) => [node, processes?.pid(node)]));
     if (failed.signal.aborted) throw failed.signal.reason;
@@ -267,7 +295,7 @@ export class NemesisRunner {
     const last = new Set<PlannedFaultWithNemesis>();
     for (const [fault, planned] of plan.entries()) {
       const step = this.#buildFaultStep(fault, planned);
-      const awaited = [...last].filter((other) => waitsFor(step, other));
+      const awaited = [...last].filter((other) => waitsFor(step, other, true));
       for (const other of awaited) last.delete(other);
       if (awaited.length > 0 || reachesEndOfLoad(planned, ending.durationNs)) last.add(step);
     }
@@ -310,20 +338,28 @@ export class NemesisRunner {
     const { clock, observer, beganNs } = this.#options;
     const { planned } = step;
     await clock.sleep(Math.max(0, beganNs + planned.atNs - clock.now()), signal);
-    const earlier = [...this.#due].filter(({ step: other }) => waitsFor(step, other));
+    const isLast = this.#lastFaults.has(step.fault);
+    const earlier = [...this.#due].filter((one) =>
+      waitsFor(step, one.step, isLast || one.outlastsLoad),
+    );
+    for (const { step: other, outlastsLoad } of signal.aborted ? [] : earlier) {
+      const conflict = findConflict(other, step, isLast || outlastsLoad);
+      if (conflict !== undefined) this.#prevented.record(step, other, conflict);
+    }
     const { promise: healed, resolve: release } = Promise.withResolvers<void>();
     // Faults with the same start may become due in any order. The load must not wait for this one.
     const isBehindLoad = earlier.some(({ outlastsLoad }) => outlastsLoad);
     if (isBehindLoad) this.#turns[step.fault]?.resolve();
-    const due = { step, healed, outlastsLoad: isBehindLoad || this.#lastFaults.has(step.fault) };
+    const due = { step, healed, outlastsLoad: isBehindLoad || isLast };
     this.#due.add(due);
     try {
       await Promise.all(earlier.map((one) => one.healed));
       const round = await getOrCreate(this.#rounds, planned.round ?? 0, () =>
         this.#startRound(planned, signal),
       );
-      if (round.atNs > (planned.latestNs ?? Infinity) && !this.#lastFaults.has(step.fault))
+      if (round.atNs > (planned.latestNs ?? Infinity) && !isLast)
         return this.#recordSkippedFault(step);
+      if (this.#awaitsRestoration(step)) await this.#restoration;
       // The faults after an extended one keep their distance to it.
       const delayNs = Math.max(round.delayNs, this.#laneDelaysNs.get(planned.lane) ?? 0);
       const leadNs = beganNs + planned.atNs + delayNs - clock.now();
@@ -342,6 +378,7 @@ export class NemesisRunner {
       }
       const candidate = planned.on && (await this.triggers.waitFor(planned.on, waitNs, signal));
       if (planned.afterNs !== undefined) await clock.sleep(planned.afterNs, signal);
+      using _lock = controlsNodes(step) ? await this.#nodeLock.acquire(step) : undefined;
       if (signal.aborted) return this.#recordSkippedFault(step);
       const { resolved } = planned;
       await (resolved === undefined
@@ -362,6 +399,7 @@ export class NemesisRunner {
     const { plan, clock, observer, beganNs, beforeRound } = this.#options;
     const earlier = plan.filter((one) => (one.round ?? 0) < round);
     if (earlier.length === 0) return { atNs, delayNs: 0 };
+    await this.#restoration;
     await observer.probeAllNodes();
     await observer.waitUntil(() => observer.isSettled(), CLUSTER_SETTLE_TIMEOUT_NS, signal);
     // The next election could end a stall before it is reported.
@@ -397,7 +435,7 @@ export class NemesisRunner {
       outcome: 'unresolved',
       waitedNs: clock.now() - resolveStartNs,
       ...(voters.length < step.shape.nodesMin && { voters }),
-      ...(step.effects.includes('deletes-data') && lagging.length > 0 && { lagging }),
+      ...(step.effects.includes('needs-healthy-cluster') && lagging.length > 0 && { lagging }),
     });
   }
 
@@ -420,21 +458,66 @@ export class NemesisRunner {
     signal: AbortSignal,
     options: NemesisRunnerOptions = this.#options,
   ): Promise<void> {
-    if (this.#isDataAtRisk) return this.#recordSkippedFault(step);
-    const { clock, log, recordEvent, cluster, observer, onStateAtRisk } = options;
+    const { planned, effects } = step;
+    while (this.#restoration !== undefined && this.#awaitsRestoration(step))
+      await this.#restoration;
     // The evidence and the expected service of a fault assume that all other nodes work.
-    if (this.#findLostNode() !== undefined) return this.#recordSkippedFault(step);
+    if (this.#isDataAtRisk || this.#findLostNode() !== undefined)
+      return this.#recordSkippedFault(step);
+    const healed = this.#injectAndHeal(step, chosen, signal, options);
+    if (!effects.includes('deletes-data')) return healed;
+    const restoration = healed
+      .then(
+        () => this.#confirmRestoration(step, chosen.resolved.victims, signal),
+        () => {},
+      )
+      .finally(() => (this.#restoration = undefined));
+    this.#restoration = restoration;
+    await healed;
+    if (planned.lane === undefined || effects.includes('needs-healthy-cluster')) await restoration;
+  }
+
+  /** A restoration needs a time without faults, which never comes while a last fault is held. */
+  #awaitsRestoration(step: PlannedFaultWithNemesis): boolean {
+    return needsRestoredNodes(step) || this.#lastFaults.has(step.fault);
+  }
+
+  async #confirmRestoration(
+    { fault }: PlannedFaultWithNemesis,
+    victims: readonly NodeId[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const quietSinceNs = (): number => (this.#started.size > 0 ? Infinity : this.#endedNs.any);
+    const caughtUp = await waitForRestoration(victims, { ...this.#options, quietSinceNs }, signal);
+    this.#isDataAtRisk = !caughtUp;
+    const at = this.#records.findIndex((one) => one.fault === fault);
+    const record = this.#records[at];
+    if (record?.outcome === 'injected') this.#records[at] = { ...record, caughtUp };
+    this.#healedNs = Math.max(this.#healedNs, this.#options.clock.now());
+  }
+
+  async #injectAndHeal(
+    step: PlannedFaultWithNemesis,
+    chosen: VictimsAndPriorState,
+    signal: AbortSignal,
+    options: NemesisRunnerOptions,
+  ): Promise<void> {
+    const { clock, log, recordEvent, cluster, onStateAtRisk } = options;
     const { planned, fault, nemesis, shape, effects } = step;
     const delayed = planned.delayNs && nemesis.withDelay?.(chosen.resolved, planned.delayNs);
     const hit = delayed ? { ...chosen, resolved: delayed } : chosen;
     const { victims, value } = hit.resolved;
     const identity = pickFaultIdentityFields(step);
     log({ time: clock.now(), type: 'inject', ...identity, victims, value });
+    const changesMembers = effects.includes('changes-members');
+    // A removed node may reset itself.
     const erasesState =
+      changesMembers ||
       effects.includes('may-erase-state') ||
       (effects.includes('may-lose-unsynced-data') && this.#options.survivesPowerFailure !== true);
     const sparesOthers = shape.evidence.some(({ service }) => service === 'gone');
-    const active = { ...identity, victims, sparesOthers, erasesState };
+    const onlyChangesMembers = nemesis.requires === 'membership';
+    const active = { ...identity, victims, sparesOthers, erasesState, onlyChangesMembers };
     const isLast = this.#lastFaults.has(fault);
     const beforeHeal = async (stop: AbortSignal): Promise<void> => {
       await options.beforeHeal?.(stop);
@@ -447,41 +530,67 @@ export class NemesisRunner {
     };
     // A script chooses its own victims.
     const atRisk = nemesis.requires === 'hooks' ? cluster.nodes : victims;
-    const changesMembers = effects.includes('changes-members');
     using _unchecked = erasesState ? onStateAtRisk?.(atRisk, changesMembers) : undefined;
     const isShared = planned.lane !== undefined && controlsProcesses(nemesis.requires);
     const ports = isShared ? { ...options, cluster: this.#processes.clusterFor(fault) } : options;
-    const injection = new FaultInjection({ ...ports, beforeHeal }, step, hit, this.#failovers);
+    const overlap = isShared ? this.#describeOverlap(step) : undefined;
+    const dependencies = { ...ports, beforeHeal, overlap };
+    const injection = new FaultInjection(dependencies, step, hit, this.#failovers);
+    const changedBeforeNs = this.#membershipChangedNs;
     this.#started.add(active);
     if (changesMembers) this.#membershipChangedNs = Infinity;
     try {
       const wasInjected = await injection.run(signal, markActive);
       if (wasInjected) recordEvent(planned.kind, { phase: 'heal', fault });
-      else this.#recordSkippedFault(step);
+      else this.#recordSkippedFault(step, injection.skipReason);
     } finally {
       this.#started.delete(active);
-      if (changesMembers) this.#membershipChangedNs = clock.now();
+      this.#endedNs.any = clock.now();
+      if (mayStopNodes(step)) this.#endedNs.stopping = clock.now();
       // Record a fault that did not heal too, because its record helps to find the cause.
       const record = injection.buildRecordIfInjected();
       if (record !== undefined) this.#records.push(record);
-    }
-    // No store survives another failure before a wiped node has its data again.
-    if (effects.includes('deletes-data')) {
-      const isRestored = (): boolean =>
-        observer.isSettled() && observer.laggingVoters().length === 0;
-      const caughtUp = await observer.waitUntil(isRestored, RESTORE_TIMEOUT_NS, signal);
-      this.#isDataAtRisk = !caughtUp;
-      const at = this.#records.findIndex((one) => one.fault === fault);
-      const record = this.#records[at];
-      if (record?.outcome === 'injected') this.#records[at] = { ...record, caughtUp };
+      if (changesMembers) this.#endMembershipChange(record, changedBeforeNs);
     }
     this.#healedNs = Math.max(this.#healedNs, clock.now());
   }
 
-  #recordSkippedFault(step: PlannedFaultWithNemesis): void {
+  /** The members count as known once they have been reported after the end of the change. */
+  #endMembershipChange(record: PartialInjectionRecord | undefined, changedBeforeNs: number): void {
+    const { clock, observer, onSkip } = this.#options;
+    this.#membershipChangedNs = record === undefined ? changedBeforeNs : clock.now();
+    if (record?.custom?.members === undefined) return;
+    if (record.custom.members.after !== null) return observer.recordVoters(observer.voters);
+    onSkip?.(
+      `fault ${record.fault + 1} (${record.kind}) ended without a report of the members, so Gong assumes that they are still ${observer.voters.join(', ')}`,
+    );
+  }
+
+  #describeOverlap(step: PlannedFaultWithNemesis): OverlapContext {
+    const { observer } = this.#options;
+    return {
+      lockNodes: () => this.#nodeLock.acquire(step),
+      hasStoppedNodesSince: (ns) => {
+        const isStarting = observer.voters.some((node) => observer.status(node) === undefined);
+        const { stopping } = this.#endedNs;
+        return (
+          this.#started.values().some((one) => one.fault !== step.fault && mayStopNodes(one)) ||
+          stopping + FINAL_RECOVERY_NS >= ns ||
+          (isStarting && stopping > -Infinity)
+        );
+      },
+    };
+  }
+
+  /** @param reason - why a custom fault did not apply */
+  #recordSkippedFault(step: PlannedFaultWithNemesis, reason?: string): void {
     const lostNode = this.#findLostNode();
-    const identity = pickFaultIdentityFields(step);
-    this.#records.push({ ...identity, outcome: 'skipped', ...(lostNode && { lostNode }) });
+    this.#records.push({
+      ...pickFaultIdentityFields(step),
+      outcome: 'skipped',
+      ...(lostNode && { lostNode }),
+      ...(reason !== undefined && { reason }),
+    });
   }
 
   #findLostNode(): NodeId | undefined {
@@ -490,10 +599,15 @@ export class NemesisRunner {
   }
 }
 
-/** Faults without a lane count as one lane. */
-function waitsFor(later: PlannedFaultWithNemesis, earlier: PlannedFaultWithNemesis): boolean {
-  const isOfLaterRound = (later.planned.round ?? 0) > (earlier.planned.round ?? 0);
+/** Faults without a lane count as one lane. `findConflict` documents `endsLoad`. */
+function waitsFor(
+  later: PlannedFaultWithNemesis,
+  earlier: PlannedFaultWithNemesis,
+  endsLoad: boolean,
+): boolean {
   return (
-    isOfLaterRound || later.planned.lane === earlier.planned.lane || areInConflict(earlier, later)
+    (later.planned.round ?? 0) > (earlier.planned.round ?? 0) ||
+    later.planned.lane === earlier.planned.lane ||
+    findConflict(earlier, later, endsLoad) !== undefined
   );
 }

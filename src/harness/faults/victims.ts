@@ -36,7 +36,8 @@ export async function chooseVictims(
   signal: AbortSignal,
 ): Promise<VictimsAndPriorState | undefined> {
   const { clock, observer } = context;
-  const isOverlapping = step.planned.lane !== undefined && !step.effects.includes('deletes-data');
+  const isOverlapping =
+    step.planned.lane !== undefined && !step.effects.includes('needs-healthy-cluster');
   const deadlineNs =
     clock.now() + (step.planned.lane === undefined ? VICTIM_CHOICE_TIMEOUT_NS : waitLimitNs(step));
   using _probing = isOverlapping ? observer.probeFaster() : undefined;

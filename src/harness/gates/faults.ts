@@ -148,6 +148,8 @@ function explainNotInjected(
   { isDiskSpent }: FaultGateInput,
 ): string {
   if (record.outcome === 'skipped') {
+    if (record.reason !== undefined)
+      return `expected ${name} to apply at least once, but it did not (${record.reason}): increase --duration, or start the store in a state in which it applies`;
     if (record.lostNode !== undefined)
       return `expected ${name} to be injected, but ${record.lostNode} did not recover from the damage to its files: try another --seed, or test damage alone`;
     return isDiskSpent === true

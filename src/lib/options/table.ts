@@ -356,7 +356,7 @@ export const RUN_OPTIONS = {
     affects: 'setup',
     notIn: ['bench'],
     startsNodes: true,
-    help: 'number of extra nodes that membership faults can add (default: 2 with such faults, otherwise 0)',
+    help: 'number of extra nodes for faults that change the members (default: 2 with such faults, otherwise 0)',
   },
   readMode: {
     value: '<mode>',

@@ -13,7 +13,8 @@ import type { FaultWindow } from '../../results/verdict.ts';
 /** Describes a fault in one line: its kind, victims, times and observed effects. */
 export function describeFault(fault: FaultRecord): string {
   const name = `fault ${fault.fault + 1}  ${fault.kind}:${fault.shape}`;
-  if (fault.outcome === 'skipped') return `${name}  not injected: the run ended first`;
+  if (fault.outcome === 'skipped')
+    return `${name}  not injected: ${fault.reason ?? 'the run ended first'}`;
   if (fault.outcome === 'unresolved') {
     const cause =
       fault.lagging === undefined

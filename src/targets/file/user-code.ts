@@ -47,18 +47,25 @@ export class UserCodeBoundary {
   /**
    * Runs `act` with a timeout. A result that arrives later is ignored.
    *
+   * @param excusedMs - returns the time since the call that does not count, because Gong blocked `act`
    * @throws UserCodeTimeoutError after `limitMs` or an abort, or the error that `act` throws
    */
   async runWithTimeout<T>(
     limitMs: number,
     act: () => T | Promise<T>,
     signal?: AbortSignal,
+    excusedMs?: () => number,
   ): Promise<T> {
     const limit = Promise.withResolvers<never>();
+    let grantedMs = 0;
+    const expire = (): void => {
+      const moreMs = (excusedMs?.() ?? 0) - grantedMs;
+      grantedMs += moreMs;
+      if (moreMs > 0) timer = setTimeout(expire, moreMs);
+      else limit.reject(new UserCodeTimeoutError(`timed out after ${Math.round(limitMs)} ms`));
+    };
     // The timer also keeps the process alive while `act` waits forever.
-    const timer = setTimeout(() => {
-      limit.reject(new UserCodeTimeoutError(`timed out after ${Math.round(limitMs)} ms`));
-    }, limitMs);
+    let timer = setTimeout(expire, limitMs);
     using _listener =
       signal &&
       addAbortListener(signal, () => limit.reject(new UserCodeTimeoutError('interrupted')));
