@@ -23,6 +23,7 @@ export interface HuntOptions
     Optional<{
       budget: string;
       keepGoing: boolean;
+      continue: boolean;
       jobs: Count;
       shrinkBudget: string;
       shrink: boolean;

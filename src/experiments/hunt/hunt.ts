@@ -363,6 +363,8 @@ class Hunt {
     this.#trialLog.push({
       number,
       load: (loads.find(({ exit }) => exit === result.exit) ?? loads[0])?.load ?? '',
+      kind: trial.kind,
+      readMode: trial.options.readMode,
       scenario: scenarios[0]?.name,
       hasReachedGoal: scenarios[0]?.hasReachedGoal,
       loads,

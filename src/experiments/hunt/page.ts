@@ -34,13 +34,14 @@ import {
   type StoredHunt,
 } from './stored.ts';
 import {
-  buildCoverageNotes,
+  buildDepthNotes,
   buildFindingContent,
-  buildTestedNotes,
   describeHuntOutcome,
   describeInjectedFaults,
   describeTrialCounts,
+  listLoads,
 } from './text.ts';
+import { buildTestedTable } from './tested-table.ts';
 
 /** @throws UserError (`usage`, GONG-E294) if `hunt.json` cannot be read */
 export async function renderStoredHuntPage(directory: string): Promise<string> {
@@ -78,8 +79,8 @@ export async function renderStoredHuntPage(directory: string): Promise<string> {
         id: 'coverage',
         title: 'What was tested',
         content: [
-          buildCoverageNotes(result),
-          buildTestedNotes(result),
+          buildTestedTable(result),
+          buildDepthNotes(result),
           ...renderCoverage(coverage, { subject: 'load', unit: 'trial' }),
         ],
       },
@@ -153,15 +154,10 @@ export function buildHuntGrid(current: StoredHunt, earlier: readonly StoredHunt[
   };
 }
 
-/** Older results have one workload and at most one scenario for each trial. */
-function listLoads({ loads, load, exit }: LoggedTrial): NonNullable<LoggedTrial['loads']> {
-  return loads ?? [{ load, exit }];
-}
-
-function describeScenarios({ scenarios, scenario, hasReachedGoal = true }: LoggedTrial): string {
+function describeScenarios({ kind, scenarios, scenario, hasReachedGoal = true }: LoggedTrial): string {
   const turns = scenarios ?? (scenario === undefined ? [] : [{ name: scenario, hasReachedGoal }]);
   const names = turns.map((one) => one.name + (one.hasReachedGoal ? '' : ' (goal not reached)'));
-  return names.join(', ') || 'search';
+  return names.join(', ') || (kind ?? 'search');
 }
 
 function renderTrials({ directory, result }: StoredHunt): Markup {

@@ -14,6 +14,9 @@ import { type SearchRun, tolerateInconclusiveRuns } from '../outcome/run-class.t
 
 export const HUNT_SCHEMA_VERSION = 1;
 
+/** The remedy for whatever the budget left untested. */
+export const LONGER_SEARCH = 'pass a longer --budget, or --continue';
+
 export interface TrialCounts {
   readonly passed: number;
   readonly failed: number;
@@ -57,6 +60,9 @@ export interface LoggedTrial {
   readonly number: number;
   /** The workload and read mode, such as `register/lease`. Of several, the one with the worst result. */
   readonly load: string;
+  /** The kind of trial in the plan, and the read mode. Absent in older results. */
+  readonly kind?: string | undefined;
+  readonly readMode?: string | undefined;
   /** The first scenario; absent if the trial has none. */
   readonly scenario?: string | undefined;
   /** Whether that scenario brought about its situation. */
@@ -83,6 +89,8 @@ export interface ScenarioCoverage {
   readonly trials: number;
   /** The trials that passed and reached the goal of the scenario. */
   readonly reached: number;
+  /** Those trials for each read mode of the hunt. Absent in older results. */
+  readonly reachedByMode?: Readonly<Record<string, number>>;
   /** Whether the end of the budget interrupted a further trial. */
   readonly wasInterrupted?: boolean;
   /** Why the hunt could not use the scenario; null if it could. */

@@ -1,5 +1,6 @@
 import { type HuntRequest, performHunt } from './hunt.ts';
 import { createHuntDirectory, saveHunt } from './save.ts';
+import { findHuntToContinue } from './stored.ts';
 import { activateDefect, findDefaultJobLimits, resolveSearchSpace } from './space.ts';
 import { refuseDataLossInSeries } from '../run/data-loss.ts';
 import { sendRemainingKeys } from '../run/footprint.ts';
@@ -31,6 +32,7 @@ const JOBS_MAX = 64;
 export interface HuntFlags extends Omit<RunFlags, 'nemesis'> {
   readonly nemesis?: string;
   readonly keepGoing?: boolean;
+  readonly continue?: boolean;
   readonly jobs?: string;
   readonly shrink: boolean;
   readonly shrinkBudget?: string;
@@ -66,7 +68,10 @@ export async function runHuntCommand(
   const jobs =
     typeof count === 'number' ? { min: count, max: count } : findDefaultJobLimits(space.base);
   const plan = describeHuntPlan({ ...overlap, space, seed, budgetNs, jobs });
-  sendNote(control, wrapped(plan));
+  const identity = { target: space.base.target.name, plantedBug: defect ?? null, set: options.set ?? [] };
+  const earlier = flags.continue === true ? findHuntToContinue(resultsDir, identity) : undefined;
+  const origin = earlier?.directory ?? 'no earlier hunt has this target and these settings';
+  sendNote(control, wrapped(flags.continue === true ? `${plan}  continues ${origin}\n` : plan));
   if (flags.dryRun === true) return { exit: EXIT.pass };
   await space.base.clusterKind.requireAvailable?.();
   // This throws if the program is not installed.
@@ -84,6 +89,7 @@ export async function runHuntCommand(
     budgetNs,
     shrinkBudgetNs: flags.shrink ? shrinkBudgetNs : 0,
     jobs,
+    turns: earlier?.result.turns,
     keepGoing: flags.keepGoing === true,
     resultsDir,
     signal: control.signal,

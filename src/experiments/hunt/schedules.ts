@@ -209,16 +209,17 @@ function drawKinds(
   const kindsOf = (isWanted: FaultPredicate): string[] => [
     ...new Set(faults.filter(isWanted).map(({ kind }) => kind)),
   ];
-  const wipes = kindsOf(({ effects }) => effects.includes('deletes-data'));
+  const needsHealth: FaultPredicate = ({ effects }) => effects.includes('needs-healthy-cluster');
+  const wipes = kindsOf(needsHealth);
   const others = kindsOf(
-    (one) => ![isKill, isPartition, isCustom, needsFilter].some((isKind) => isKind(one)),
-  ).filter((kind) => !wipes.includes(kind));
+    (one) => ![isKill, isPartition, isCustom, needsFilter, needsHealth].some((isKind) => isKind(one)),
+  );
   const primary = (PRIMARY_MIXES[round % PRIMARY_MIXES.length] ?? []).flatMap(kindsOf);
   // The offset keeps a kind from always meeting the same mix.
   const offset =
     OTHER_KINDS * round + Math.floor(round / Math.max(PRIMARY_MIXES.length, others.length));
   const kinds = [
-    // A wipe is slow, so it occurs only in schedules without kills and partitions.
+    // A wipe that waits for a healthy cluster is slow, so it occurs only without kills and partitions.
     ...(primary.length > 0 ? primary : wipes),
     ...Array.from(
       { length: OTHER_KINDS },
@@ -227,7 +228,7 @@ function drawKinds(
     ...kindsOf(needsFilter).filter(() => random.float() < STORAGE_KIND_PROBABILITY),
   ];
   if (kinds.length === 0) kinds.push(...random.shuffle(kindsOf(() => true)).slice(0, OTHER_KINDS));
-  return faults.filter(({ kind }) => kinds.includes(kind));
+  return faults.filter((one) => kinds.includes(one.kind) && !(primary.length > 0 && needsHealth(one)));
 }
 
 export function drawFault(

@@ -1,9 +1,11 @@
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { RESULT_PAGES } from '../../results/paths.ts';
 import { readStoredResult } from '../../results/stored-result.ts';
 import { HUNT_SCHEMA_VERSION, type HuntResult } from './result.ts';
+import { TURN_RECORD_SCHEMA } from './turn-record.ts';
 
 /** Each hunt has a directory in `results/hunts`. The runs of its findings are in `results/hunt`. */
 export const HUNTS_DIRECTORY = 'hunts';
@@ -21,6 +23,7 @@ const STORED_HUNT_SCHEMA = z.looseObject({
   // Older results lack these fields.
   set: z.array(z.string()).optional(),
   rtt: z.string().optional(),
+  turns: TURN_RECORD_SCHEMA.optional(),
   reasons: z.array(z.unknown()).default([]),
   excused: z.array(z.unknown()).default([]),
   trialLog: z.array(z.looseObject({ load: z.string(), exit: z.int() })),
@@ -42,23 +45,37 @@ export function readEarlierHunts(
   { directory, result }: StoredHunt,
   countMax: number,
 ): readonly StoredHunt[] {
-  const parent = path.join(directory, '..');
-  // The names start with a timestamp, so they sort chronologically.
-  const newestFirst = readdirSync(parent).toSorted().toReversed();
   const isEarlier = ({ result: other }: StoredHunt): boolean =>
     other.startedAt < result.startedAt &&
     other.target === result.target &&
     other.plantedBug === result.plantedBug;
-  return newestFirst
-    .values()
-    .flatMap((name) => {
-      try {
-        return [readHunt(path.join(parent, name))].filter(isEarlier);
-      } catch {
-        // A corrupt hunt must not break the pages of the others.
-        return [];
-      }
-    })
-    .take(countMax)
-    .toArray();
+  return readHunts(path.join(directory, '..')).filter(isEarlier).take(countMax).toArray();
+}
+
+/** Returns the latest hunt of the same target, planted bug and settings that has a record of turns. */
+export function findHuntToContinue(
+  resultsDir: string,
+  { target, plantedBug, set = [] }: Pick<HuntResult, 'target' | 'plantedBug' | 'set'>,
+): StoredHunt | undefined {
+  return readHunts(path.join(resultsDir, HUNTS_DIRECTORY)).find(
+    ({ result: other }) =>
+      other.turns !== undefined &&
+      other.target === target &&
+      other.plantedBug === plantedBug &&
+      isDeepStrictEqual(other.set?.toSorted(), set.toSorted()),
+  );
+}
+
+/** Reads the hunts in a directory, newest first. */
+function readHunts(parent: string): IteratorObject<StoredHunt> {
+  // The names start with a timestamp, so they sort chronologically.
+  const names = existsSync(parent) ? readdirSync(parent).toSorted().toReversed() : [];
+  return names.values().flatMap((name) => {
+    try {
+      return [readHunt(path.join(parent, name))];
+    } catch {
+      // A corrupt hunt must not break the others.
+      return [];
+    }
+  });
 }

@@ -13,7 +13,7 @@ import {
   readRunSites,
   type RunSites,
 } from '../../results/storage-coverage.ts';
-import type { HuntResult, LoggedTrial, ScenarioTurn, UntestedFault } from './result.ts';
+import { type HuntResult, type LoggedTrial, LONGER_SEARCH, type ScenarioTurn, type UntestedFault } from './result.ts';
 import { HUNT_SCENARIOS, listScenarios } from './scenarios/index.ts';
 import { findScenarioObstacle, type MeansOptions } from './means.ts';
 import { listRounds } from './trial-rounds.ts';
@@ -122,9 +122,10 @@ export class PassedTrials {
       | 'storage'
     >
   > {
+    const modes = new Set(options.space.workloads.flat().map(({ config }) => config.readMode));
     const scenarios = listScenarios(options.space.base).map((scenario) => {
-      const own = trialLog.flatMap(({ exit, scenarios: turns = [] }) =>
-        turns.filter(({ name }) => name === scenario.name).map((turn) => ({ ...turn, exit })),
+      const own = trialLog.flatMap(({ exit, readMode, scenarios: turns = [] }) =>
+        turns.filter(({ name }) => name === scenario.name).map((turn) => ({ ...turn, exit, readMode })),
       );
       const reached = own.filter(
         ({ exit, hasReachedGoal }) => exit === EXIT.pass && hasReachedGoal,
@@ -138,6 +139,9 @@ export class PassedTrials {
       return {
         name,
         ...counts,
+        reachedByMode: Object.fromEntries(
+          modes.values().map((mode) => [mode, reached.filter(({ readMode }) => readMode === mode).length]),
+        ),
         wasInterrupted,
         obstacle,
         ...(isUnobservable && { isUnobservable }),
@@ -156,7 +160,7 @@ export class PassedTrials {
           ? 'injected, but without an observed effect'
           : trialLog.some(({ faults }) => kind in faults)
             ? 'injected only in trials that did not pass'
-            : 'pass a longer --budget'),
+            : LONGER_SEARCH),
     }));
     const untestedFaults = [...notReached, ...listUndrawnFaults(space)].filter(
       ({ kind }) => this.#faults[kind] === undefined,

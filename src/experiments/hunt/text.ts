@@ -8,14 +8,16 @@ import type { Block, Note } from '../../report/result-page.ts';
 import { formatSeconds } from '../run/text.ts';
 import { MEASUREMENT_RUNS } from './reproduce.ts';
 import type { Reproduction } from './shrink.ts';
-import type {
-  HuntFinding,
-  HuntResult,
-  LoggedTrial,
-  ScenarioCoverage,
-  TrialCounts,
-  UntestedFault,
+import {
+  type HuntFinding,
+  type HuntResult,
+  type LoggedTrial,
+  LONGER_SEARCH,
+  type ScenarioCoverage,
+  type TrialCounts,
+  type UntestedFault,
 } from './result.ts';
+import { deposedLeader } from './scenarios/deposed-leader.ts';
 import type { Trial, TrialResult } from './trial.ts';
 
 export function describeTrialLoad({ options: { workload, readMode, sessions } }: Trial): string {
@@ -113,14 +115,76 @@ export function describeUntestedFaults(
   );
 }
 
-function explainMissedGoal(coverage: ScenarioCoverage): string {
+export function explainMissedGoal(coverage: ScenarioCoverage): string {
   const { trials, obstacle, wasInterrupted, isUnobservable } = coverage;
   if (obstacle !== null) return obstacle;
   if (trials > 0 && isUnobservable) return 'tried, but the target does not report snapshots';
-  if (wasInterrupted === true) return 'interrupted without a result; pass a longer --budget';
+  if (wasInterrupted === true) return `interrupted without a result; ${LONGER_SEARCH}`;
   return trials === 0
-    ? 'not started; pass a longer --budget'
+    ? `not started; ${LONGER_SEARCH}`
     : 'tried, but no passed trial reached the goal';
+}
+
+/** Older results have one workload and at most one scenario for each trial. */
+export function listLoads({ loads, load, exit }: LoggedTrial): NonNullable<LoggedTrial['loads']> {
+  return loads ?? [{ load, exit }];
+}
+
+/** Returns nothing if the hunt has a single read mode. */
+export function listGoalsByMode({
+  reachedByMode = {},
+}: ScenarioCoverage): readonly { readonly mode: string; readonly reached: number }[] {
+  const all = Object.entries(reachedByMode).map(([mode, reached]) => ({ mode, reached }));
+  return all.length > 1 ? all : [];
+}
+
+type NoteRows = Readonly<Record<string, readonly string[]>>;
+
+function listGoalRows(scenarios: readonly ScenarioCoverage[], itemsMax: number): NoteRows {
+  const reached = scenarios.filter((one) => one.reached > 0);
+  const goals = reached.flatMap((one) => {
+    const modes = listGoalsByMode(one).map((own) => ({ ...own, label: `${own.mode} reads: ` }));
+    const all = modes.length > 0 ? modes : [{ mode: '', label: '', reached: one.reached }];
+    return all.map((own) => ({ ...own, name: one.name }));
+  });
+  const byMode = Map.groupBy(goals.filter((one) => one.reached > 0), ({ label }) => label);
+  const missed = Map.groupBy(scenarios.filter((one) => one.reached === 0), explainMissedGoal);
+  // The read mode decides what a deposed leader answers. The other scenarios concern mostly writes.
+  const missedModes = goals.filter((one) => one.reached === 0 && one.name === deposedLeader.name);
+  return {
+    'goal reached': [
+      ...Array.from(byMode, ([label, own]) => label + joinNames(own.map((one) => `${one.name} ${one.reached}`), itemsMax)),
+      ...(byMode.size === 0 ? ['no scenario'] : []),
+    ],
+    'goal not reached': [
+      ...missedModes.map(({ name, mode }) => `${name} with ${mode} reads: ${LONGER_SEARCH}`),
+      ...Array.from(missed, ([why, own]) => `${joinNames(own.map(({ name }) => name), itemsMax)}: ${why}`),
+    ],
+  };
+}
+
+function listDepthRows({ audits, storage, trials }: HuntResult, itemsMax: number): NoteRows {
+  const untested = storage?.untested.map((site) => `\`${site}\``) ?? [];
+  return {
+    audits: audits
+      ? [
+          `${audits.changedLeader} of ${plural(trials.passed, 'passed trial')} read under other leaders, and ${audits.restarted} after a restart`,
+          ...audits.omitted.map(describeAuditOmission),
+        ]
+      : [],
+    storage: storage
+      ? [
+          describeSiteCoverage(storage),
+          ...(untested.length === 0 ? [] : [`not tested: ${joinNames(untested, itemsMax)}`]),
+          ...describeUnobservedFiles(storage.unobservedFiles),
+        ]
+      : [],
+  };
+}
+
+/** Lists the audits and the storage sites. */
+export function buildDepthNotes(result: HuntResult): Block {
+  return toNotes(listDepthRows(result, Infinity), Infinity);
 }
 
 /**
@@ -129,40 +193,19 @@ function explainMissedGoal(coverage: ScenarioCoverage): string {
  * @param itemsMax - shortens each list of names, and the statements of each label
  */
 export function buildTestedNotes(result: HuntResult, itemsMax: number = Infinity): Block {
-  const { scenarios, audits, untestedFaults, untestedWorkloads = [], trials, storage } = result;
-  if (scenarios === undefined || audits === undefined) return undefined;
-  const reached = scenarios.filter((one) => one.reached > 0);
-  const missed = Map.groupBy(
-    scenarios.filter((one) => one.reached === 0),
-    explainMissedGoal,
-  );
-  const { changedLeader, restarted, omitted } = audits;
-  const rows: Readonly<Record<string, readonly string[]>> = {
-    'goal reached': [
-      joinNames(
-        reached.map((one) => `${one.name} ${one.reached}`),
-        itemsMax,
-      ) || 'no scenario',
-    ],
-    'goal not reached': Array.from(
-      missed,
-      ([why, own]) =>
-        `${joinNames(
-          own.map(({ name }) => name),
-          itemsMax,
-        )}: ${why}`,
-    ),
-    audits: [
-      `${changedLeader} of ${plural(trials.passed, 'passed trial')} read under other leaders, and ${restarted} after a restart`,
-      ...omitted.map(describeAuditOmission),
-    ],
-    storage: storage
-      ? [describeSiteCoverage(storage), ...describeUnobservedFiles(storage.unobservedFiles)]
-      : [],
+  const { scenarios, untestedFaults = [], untestedWorkloads = [] } = result;
+  if (scenarios === undefined) return undefined;
+  const rows = {
+    ...listGoalRows(scenarios, itemsMax),
+    ...listDepthRows(result, itemsMax),
     'not tested':
       untestedWorkloads.length === 0 ? [] : [`workloads ${joinNames(untestedWorkloads, itemsMax)}`],
-    'faults not tried': describeUntestedFaults(untestedFaults ?? [], itemsMax),
+    'faults not tried': describeUntestedFaults(untestedFaults, itemsMax),
   };
+  return toNotes(rows, itemsMax);
+}
+
+function toNotes(rows: NoteRows, itemsMax: number): Block {
   const shorten = (others: readonly string[]): readonly string[] =>
     others.length < itemsMax
       ? others
