@@ -12,7 +12,8 @@ import {
 import type { Turns } from './turns.ts';
 
 export const QUICK_ROUND = 'quick-pass';
-const CRASH_NS = 100 * MILLISECOND;
+const OWN_ROUND = 3;
+const CRASH_NS = 200 * MILLISECOND;
 const FAULT_NS_MAX = SECOND;
 const GAP_NS = 200 * MILLISECOND;
 /** A fault waits this long for the store to serve again after the previous one. */
@@ -27,6 +28,15 @@ const SHAPES = {
 const isInstant: FaultPredicate = ({ requires }) =>
   requires === 'links' || requires === 'processes';
 
+/**
+ * A trial needs the evidence of its first round, which kills and partitions show most reliably.
+ * Faults below `OWN_ROUND` share the round of their rank.
+ */
+function rank(fault: DrawableFault): number {
+  if (fault.isBeforeLoad === true) return 0;
+  return isKill(fault) || isPartition(fault) ? 1 : isInstant(fault) ? 2 : OWN_ROUND;
+}
+
 /** Returns one shape of each kind that has had no turn, the cheapest first. */
 export function listUntriedKinds(
   { faults }: ScenarioMeans,
@@ -40,9 +50,6 @@ export function listUntriedKinds(
     const preferred = names.flatMap((name) => shapes.filter(({ shape }) => shape === name));
     return preferred[0] ?? shapes.slice(0, 1);
   });
-  // A trial needs the evidence of its first round, which kills and partitions show most reliably.
-  const rank = (one: DrawableFault): number =>
-    one.isBeforeLoad ? 0 : isKill(one) || isPartition(one) ? 1 : isInstant(one) ? 2 : 3;
   return chosen.toSorted((a, b) => rank(a) - rank(b));
 }
 
@@ -54,7 +61,7 @@ export function drawQuickRounds(
   const { context, random } = request;
   const rounds: Round[] = [];
   let usedNs = 0;
-  for (const group of Map.groupBy(faults, (one) => isInstant(one) || one.kind).values()) {
+  for (const group of Map.groupBy(faults, (one) => (rank(one) < OWN_ROUND ? rank(one) : one.kind)).values()) {
     if (rounds.length > 0 && usedNs + context.limits.unitNs > context.limits.endNs) break;
     const schedule = new ScenarioSchedule({ ...context, turn: 0 }, random);
     for (const fault of group) if (schedule.hasTime()) addFault(schedule, fault);
@@ -68,9 +75,8 @@ export function drawQuickRounds(
 function addFault(schedule: ScenarioSchedule, fault: DrawableFault): void {
   if (needsFilter(fault)) return addStorageFault(schedule, fault);
   const { kind, shape } = fault;
-  const { limits, startupNs } = schedule.context;
-  const durationNs = isKill(fault) ? 2 * CRASH_NS : Math.min(FAULT_NS_MAX, limits.unitNs);
+  const { limits } = schedule.context;
+  const durationNs = isKill(fault) ? CRASH_NS : Math.min(FAULT_NS_MAX, limits.unitNs);
   schedule.addAfterWrite({ kind, shape }, durationNs, RECOVERY_NS_MAX);
-  // An optional fault that falls behind its plan is skipped.
-  schedule.atNs += GAP_NS + (isKill(fault) ? Math.max(startupNs, limits.unitNs) : 0);
+  schedule.atNs += GAP_NS;
 }

@@ -8,6 +8,8 @@ import type { Trial } from './trial.ts';
 const OVERRUN_MAX = 1.3;
 
 export interface ChainRequest extends Pick<RoundRequest, 'context' | 'leftNs'> {
+  /** Only the end of the budget skips a round of the quick pass. */
+  readonly isQuick: boolean;
   /** Whether the user has named the faults, each of which must then show its evidence. */
   readonly areFaultsNamed: boolean;
   /** The kinds of fault that have shown their evidence in a passed trial. */
@@ -67,7 +69,7 @@ function decideOptional(
 export function chainRounds(drawn: readonly Round[], request: ChainRequest): DrawnRounds {
   const isAudited = ({ scenario }: Round): boolean => scenario?.needsAudit === true;
   const rounds = drawn.toSorted((a, b) => Number(isAudited(a)) - Number(isAudited(b)));
-  const { context, leftNs, areFaultsNamed, provenKinds } = request;
+  const { context, leftNs, areFaultsNamed, provenKinds, isQuick } = request;
   const [first] = rounds;
   // A rare kind without an effect would void the whole trial. The hunt reports such kinds instead.
   const hasOptional = !areFaultsNamed && first?.isExact === true;
@@ -77,7 +79,7 @@ export function chainRounds(drawn: readonly Round[], request: ChainRequest): Dra
   const faults = rounds.flatMap((one, round) => {
     const [startNs, endNs] = [offsetNs, offsetNs + findEndNs(one.faults)];
     offsetNs = endNs + ROUND_GAP_NS;
-    const dueNs = Math.min(leftNs - one.lengthNs / 2, OVERRUN_MAX * lengthNs);
+    const dueNs = Math.min(leftNs - one.lengthNs / 2, isQuick ? Infinity : OVERRUN_MAX * lengthNs);
     const latestNs = Math.ceil(Math.max(endNs, dueNs) / SECOND) * SECOND;
     return one.faults.map((fault) => ({
       ...fault,

@@ -258,6 +258,7 @@ export class TrialSource {
       const rounds = chainRounds(isFirst ? drawn : this.#addLeaseSteps(drawn, request), {
         context: request.context,
         leftNs,
+        isQuick: share === QUICK,
         areFaultsNamed: space.nemesis !== undefined,
         provenKinds: this.#provenKinds,
       });
