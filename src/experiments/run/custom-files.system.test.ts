@@ -183,3 +183,42 @@ test('in a benchmark, an operation function sees the results of earlier operatio
   );
   expect(status, stderr).toBe(0);
 });
+
+/** A set whose fault discards its newest element, which the target declares. */
+const LOSSY_SET = `const sets = new Map();
+export const target = {
+  functions: ['add', 'read'], probe: () => ({}),
+  faults: { crash: { inject() { for (const set of sets.values()) set.pop(); } } },
+  promises: () => ({ consistency: 'linearizable', weaknesses: [{ allows: ['lost-write'], note: 'unsynced', faults: ['crash'] }] }),
+  connect: () => ({ async invoke({ f, key, value }) {
+    await new Promise((resolve) => setTimeout(resolve, 1));
+    const set = sets.get(key) ?? sets.set(key, []).get(key);
+    if (f === 'add') set.push(value);
+    return f === 'add' ? { type: 'ok' } : { type: 'ok', value: [...set] };
+  } }),
+};`;
+
+test.each([
+  [
+    'only the loss breaks',
+    'operations.every((one) => one.f !== "add" || one.outcome !== "ok" || final.includes(one.input))',
+    0,
+  ],
+  ['breaks without the loss', 'operations.length < 5', 1],
+])(
+  'beside a built-in model, an invariant that %s is checked despite a declared loss',
+  (_, holds, exit) => {
+    using project = createProject(`let next = 0;
+export const workload = { model: 'set', operations: { add: () => next++, read: () => null }, weights: { add: 4 },
+  finalRead: 'read', invariants: { holds: ({ operations, final }) => ${holds} } };`);
+    project.write('target.mjs', LOSSY_SET);
+    const faults = [{ kind: 'crash', shape: 'custom', at: '800ms', duration: '100ms' }];
+    project.writeJson('plan.json', { schema: 1, faults });
+    const flags =
+      '--schedule plan.json --duration 3s --allow-documented --no-stop-on-violation --no-html';
+    const { status, stdout } = project.gong(
+      `run ${STORE} --concurrency 3 --key-ops 40 --json ${flags}`,
+    );
+    expect([status, (JSON.parse(stdout) as RunJson).verdict?.valid]).toEqual([exit, false]);
+  },
+);
