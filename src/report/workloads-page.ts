@@ -4,7 +4,8 @@ import { describePlantedBug } from '../results/planted-bug.ts';
 import { workloadSubdirectory } from '../results/workloads.ts';
 import { listCheckResults } from './check-results.ts';
 import { formatFaultsAndSettings, formatRunCommand } from './command-line.ts';
-import { renderLink } from './html/result-page.ts';
+import { exitOfWorkload } from './deciding-workload.ts';
+import { renderCharts, renderLink } from './html/result-page.ts';
 import type { LoadedRunDirectory } from './record.ts';
 import type { Block, Cell, ResultPage } from './result-page.ts';
 import { describeDiagnosis } from './text/diagnosis.ts';
@@ -12,6 +13,7 @@ import { toneOfExit } from './text/exit.ts';
 import { describeFault } from './text/faults.ts';
 import { describeRunExit } from './text/run-details.ts';
 import { formatWorkloadRow, formatWorkloadsHeadline, type WorkloadResults } from './workloads.ts';
+import { buildWorkloadsTimeline } from './workloads-timeline.ts';
 
 const LISTED_ITEMS_MAX = 100;
 
@@ -25,11 +27,16 @@ export function buildWorkloadsPage(
     { type: 'list', items, markdownMax: LISTED_ITEMS_MAX },
   ];
   const rows = workloads.map((one): Cell[] => {
-    const [name = '', ...cells] = formatWorkloadRow(one);
+    const [name = '', result, ...cells] = formatWorkloadRow(one);
     const link = renderLink(name, `${workloadSubdirectory(name)}/report.html`);
-    return [{ content: link, text: workloadSubdirectory(name) }, ...cells];
+    const tone = toneOfExit(exitOfWorkload(one));
+    return [
+      { content: link, text: workloadSubdirectory(name) },
+      { content: result, tone },
+      ...cells,
+    ];
   });
-  const columns = ['workload', 'exit', 'verdict', 'operations'].map((title) => ({ title }));
+  const columns = ['workload', 'result', 'verdict', 'operations'].map((title) => ({ title }));
   const commands: Block[] = manifest
     ? [{ type: 'command', command: formatRunCommand(manifest) }]
     : [];
@@ -46,6 +53,11 @@ export function buildWorkloadsPage(
         id: 'workloads',
         title: 'Workloads',
         content: [{ type: 'table', label: 'Workloads', columns, rows }],
+      },
+      {
+        id: 'timeline',
+        title: 'Timeline',
+        content: [renderCharts([buildWorkloadsTimeline(workloads, faults)])],
       },
       { id: 'problems', title: 'Problems', content: list(listProblems(workloads)) },
       { id: 'faults', title: 'Faults', content: list(faults.map(describeFault)) },

@@ -8,16 +8,26 @@ import { exitCodeName } from './text/exit.ts';
 
 export type WorkloadResults = RunResults & WorkloadDirectory;
 
-/** Returns the name, the exit code, the verdict and the successful operations of a workload. */
+/** Returns the name, the result, the verdict and the successful operations of a workload. */
 export function formatWorkloadRow(workload: WorkloadResults): readonly string[] {
-  const { name, outcome, statistics, verdict } = workload;
+  const { name, statistics, verdict } = workload;
   const isExcused = verdict?.valid === false && exitOfWorkload(workload) !== EXIT.violation;
   return [
     name,
-    outcome === undefined ? 'unfinished' : `${outcome.exit} ${exitCodeName(outcome.exit)}`,
+    describeResult(workload),
     `${runHeadline(workload)}${isExcused ? ' (excused)' : ''}`,
     `${statistics?.operations.ok ?? 0} ok`,
   ];
+}
+
+/** The number is that of the violations without an excuse. An exit code would be read as a count. */
+function describeResult({ outcome }: WorkloadResults): string {
+  if (outcome === undefined) return 'unfinished';
+  if (outcome.exit === EXIT.pass) return 'passed';
+  if (outcome.exit !== EXIT.violation) return exitCodeName(outcome.exit);
+  const unexcused = (outcome.anomalies ?? []).filter(({ excusedBy }) => excusedBy === null);
+  const violations = unexcused.reduce((sum, { count }) => sum + count, 0);
+  return violations === 0 ? 'failed' : `failed (${violations})`;
 }
 
 /** Returns the headline of a run of several workloads, which names those that decide it. */

@@ -41,6 +41,8 @@ test('a bug in one workload decides the run, and every command names that worklo
   expect(junit).toContain('package="gong.flawed-target.rw-register"');
   expect(summary).toMatch(/^# VIOLATION: counter /);
   expect(page).toContain('href="workloads/counter/report.html"');
+  expect(page).toMatch(/class="text good">passed<[^]*class="text bad">failed \(\d+\)</);
+  expect(page).toMatch(/<section id="timeline"[^]*data-chart="[^"]*rw-register[^"]*counter/);
   const before = readAll();
   for (const file of files) rmSync(join(project.root, 'results/latest', file));
   expect(project.runGong('report', 'results/latest').stdout).toMatch(/VIOLATION: counter\n$/);
