@@ -119,7 +119,7 @@ test('the partitions that allow two nodes cut a link between them', () => {
 
 test('only shapes that depend on the leader stay unresolved while no leader is known', () => {
   const view = { nodes: named(7), voters: named(5), leader: undefined };
-  for (const { nemesis, shape } of all) {
+  for (const { shape } of all) {
     const isUnresolved = (hasLeader?: boolean): boolean =>
       shape.resolve(hasLeader === undefined ? view : { ...view, hasLeader }, makeRandom(1)) ===
       undefined;
@@ -127,8 +127,9 @@ test('only shapes that depend on the leader stay unresolved while no leader is k
     expect(isUnresolved()).toBe(isAbout);
     expect(isUnresolved(false)).toBe(isAbout);
     // The leader must not be the bridge node, or no traffic would try to cross the cut. A wipe
-    // spares the leader.
-    expect(isUnresolved(true)).toBe(isAbout || shape.shape === 'bridge' || nemesis.kind === 'wipe');
+    // in a healthy cluster spares the leader.
+    const sparesLeader = shape.effects?.includes('needs-healthy-cluster') === true;
+    expect(isUnresolved(true)).toBe(isAbout || shape.shape === 'bridge' || sparesLeader);
   }
 });
 
@@ -184,6 +185,7 @@ test('node faults hit the number of voters that their shape specifies', () => {
         leader: 1,
         follower: 1,
         recovery: 1,
+        'during-faults': 1,
         'first-start': 1,
         site: 1,
         'site-all': nodes.length,

@@ -43,11 +43,12 @@ export function makeMembershipControl(
   return {
     first: cluster.nodes.slice(0, first),
     members: async (node) => {
-      const reported = cluster.node(node).status()?.members;
-      if (reported === undefined) return undefined;
+      const reported = node && cluster.node(node).status()?.members;
+      if (node === undefined || reported === undefined) return undefined;
       const named = (names: readonly string[]): readonly NodeId[] =>
         cluster.nodes.filter((one) => names.includes(one));
       return {
+        node,
         voters: named(reported.voters),
         outgoing: named(reported.outgoing),
         learners: named(reported.learners),

@@ -5,6 +5,8 @@ import { NETNS_CLUSTER_KIND } from '../run/cluster-kinds/netns.ts';
 import { loadDeclaredFaults } from '../run/custom-nemesis.ts';
 import { loadSystemUnderTest, type SystemUnderTest } from '../run/system.ts';
 import { listDrawableFaults } from './drawable-faults.ts';
+import type { SearchSpace } from './space.ts';
+import { listUndrawnFaults } from './untested.ts';
 
 const COMPACT = { compact: { inject: () => {} } };
 
@@ -102,3 +104,15 @@ test.each([
     );
   },
 );
+
+test.each([
+  [true, ['membership', 'transfer']],
+  [false, ['membership']],
+])('with hasLeader: %s, the advice to define admin names %j', async (hasLeader, kinds) => {
+  const system = await load({ hasLeader, survives: ['kill'] });
+  const capabilities = system.capabilities.difference(new Set(['membership', 'leadership']));
+  const base = { ...system, capabilities, isUserTarget: true };
+  const undrawn = listUndrawnFaults({ base, clusters: [] } as unknown as SearchSpace);
+  const advised = undrawn.filter(({ remedy }) => remedy.includes('define admin'));
+  expect(advised.map(({ kind }) => kind)).toEqual(kinds);
+});

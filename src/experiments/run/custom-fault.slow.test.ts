@@ -10,7 +10,6 @@ import type { SimulatedClock } from '../../harness/testing/simulated-clock.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { loadDeclaredFaults } from './custom-nemesis.ts';
-import type { FoundTarget } from './find-target.ts';
 
 type Operation = (store: FakeStore, clock: SimulatedClock) => NemesisDefinition;
 
@@ -22,7 +21,7 @@ async function run(operation: Operation, ...plan: readonly PlannedFault[]) {
     const store = new FakeStore(clock, 3, 2);
     store.latencyNs = SECOND / 25;
     const target = { ...store.createFakeTarget(), faults: { move: operation(store, clock) } };
-    const found = { target, uncaughtError: () => undefined } as FoundTarget;
+    const found = { target, isUserTarget: true, uncaughtError: () => undefined };
     const open = async (node: NodeId) =>
       Object.assign(new AsyncDisposableStack(), {
         removeAll: async () => void erased.push(`${node} ${store.downNodes.includes(node)}`),
@@ -131,7 +130,7 @@ test('faults, clients and final reads follow the members that an operation repor
   expect([failures, notes, erased]).toEqual([[], [], ['n3 true']]);
   expect(faults[0]?.custom?.members).toEqual({ after: ['n1', 'n2', 'n5'], hasChanged: true });
   expect(faults[1]?.victims).toEqual(['n1', 'n2', 'n5']);
-  const later = history.filter(({ time = 0, node }) => time > 4 * SECOND && node !== undefined);
+  const later = history.filter(({ time, node }) => time > 4 * SECOND && node !== undefined);
   expect(new Set(later.map(({ node }) => node))).toEqual(new Set(['n1', 'n2', 'n5']));
 });
 

@@ -264,9 +264,8 @@ async function executeOnCluster(
       seeksOverlap: hooks.seeksOverlap,
       stopsAtStall: flags.stopOnViolation === true || hooks.isTrial === true,
       onSkip: (text) => recordNote(`note: ${text}`),
-      // The user has not planned the faults of a trial, and most trials have such overlaps.
-      onPreventedOverlap: (text) =>
-        hooks.isTrial === true ? void run.notes.push(`note: ${text}`) : recordNote(`note: ${text}`),
+      // The user has not planned the faults of a trial, and a hunt would print a note for most trials.
+      ...(hooks.isTrial !== true && { onPreventedOverlap: (text) => recordNote(`note: ${text}`) }),
       loadController: hooks.loadController,
       paths,
       clock,

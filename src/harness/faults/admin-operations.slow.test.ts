@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { nemeses } from '../../../nemesis/index.ts';
 import { register } from '../../../workloads/register.ts';
+import { withAdminOperations } from '../../clusters/admin-operations.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { defined } from '../../lib/assert.ts';
@@ -13,6 +14,7 @@ import type { RunPaths } from '../../results/paths.ts';
 import { createRunDir } from '../../results/run-dir.ts';
 import type { RunOptions, UncheckedRunResult } from '../run-options.ts';
 import { executeRun } from '../run.ts';
+import { runOnFakeStore } from '../testing/fake-run.ts';
 import { loadScheduleAsFaultPlan } from './schedule.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
@@ -258,4 +260,21 @@ test('an outage during an unfinished membership change is a stall only while all
   paths = await emptyRun('8');
   // The stall counts only from the end of the pause.
   expect(await findStallSeconds('pause:follower')).toEqual([14]);
+});
+
+test('a store without a leader changes its members, and faults follow them', async () => {
+  const plan = buildPlan('membership:add', 'pause:all', 'membership:replace');
+  const result = await runOnFakeStore(plan, (_, clock) => {
+    const store = new FakeStore(clock, 3, 2);
+    store.latencyNs = SECOND / 40;
+    const probe = async (url: string) => store.status(nodeId(url.slice(-2))) && {};
+    const target = { ...store.createFakeTarget(), hasLeader: false, probe };
+    const { signal } = new AbortController();
+    const up = async () => withAdminOperations(store.baseCluster(), { target, clock, signal });
+    return { target, up, durationNs: 19 * SECOND, progressTimeoutNs: 4 * SECOND };
+  });
+  expect([formatFailures(result), result.findings]).toEqual(['', []]);
+  const [added, paused] = result.faults;
+  expect(added?.members?.after).toHaveLength(4);
+  expect(paused?.victims).toEqual(added?.members?.after);
 });
