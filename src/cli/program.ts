@@ -164,6 +164,10 @@ function addStoredRunCommands({ program, setExit }: CommandContext): void {
       '--endpoints <urls>',
       'comma-separated node URLs or env:NAME, if they have changed since the run',
     )
+    .option(
+      '--target <file>',
+      'target file whose footprint.removeKeys removes the keys of its runs',
+    )
     .option('--dry-run', 'print the prefixes and endpoints, and remove nothing')
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)

@@ -1,5 +1,5 @@
 import type { SeededRandomGenerator } from '../lib/prng.ts';
-import type { CUSTOM_FAULT_EFFECTS } from './fault-effects.ts';
+import type { CustomFaultEffect } from './fault-effects.ts';
 
 export interface FaultNode {
   /** A name such as `n1`. */
@@ -19,7 +19,9 @@ export interface FaultControls {
   kill(node: FaultNode): Promise<void>;
   /** Starts a killed node with its data. */
   start(node: FaultNode): Promise<void>;
+  /** Sends SIGSTOP. */
   pause(node: FaultNode): Promise<void>;
+  /** Continues a paused node. */
   resume(node: FaultNode): Promise<void>;
   /** Cuts all links between these nodes and the others. Clients still reach every node. */
   isolate(...nodes: readonly FaultNode[]): Promise<void>;
@@ -33,7 +35,9 @@ export interface FaultControls {
   loseResponses(from: LinkEnd, to: FaultNode): Promise<void>;
   /**
    * Restarts a node that is no longer a member with an empty data directory, which no heal undoes.
-   * Requires the effects `changes-members` and `may-erase-state`.
+   * Gong first waits until the clients have left the node. The node gets its usual restart command,
+   * and must wait to be added even if it is in `initial`. Requires the effects `changes-members` and
+   * `may-erase-state`.
    */
   erase(node: FaultNode): Promise<void>;
 }
@@ -41,32 +45,48 @@ export interface FaultControls {
 export interface FaultContext {
   /** The members at the time of the call. */
   readonly nodes: readonly FaultNode[];
-  /** The running nodes that are not members: those of `--spares`, and former members. */
+  /**
+   * The nodes that are not members: former members, and those of `--spares`, whose default is 2 with
+   * the effect `changes-members`. They must pass `probe`.
+   */
   readonly spares: readonly FaultNode[];
   /** The leader at the time of the call. Undefined if the target has none, or during an election. */
   readonly leader: FaultNode | undefined;
   /** A replay gets the same numbers. */
   readonly random: SeededRandomGenerator;
+  /** The controls of the nodes and links, which are unavailable with `--endpoints` alone. */
   readonly cluster: FaultControls;
   /**
    * Reports all members, as nodes or by their names. Faults, clients and final reads then follow
-   * them. Requires the effect `changes-members`.
+   * them. Requires the effect `changes-members`. Such a fault is effective only if it reports the
+   * members, and without `evidence` they must also have changed. After a failed `inject`, report them
+   * in `heal`; otherwise Gong assumes the last known members, and says so in a note.
    */
   readonly reportMembers: (members: readonly (FaultNode | string)[]) => void;
-  /** Ends `inject` before it has changed anything, because the fault does not apply now. */
+  /**
+   * Ends `inject` before it has changed anything, because the fault does not apply now. That turn is
+   * neither evidence nor an error, but a run in which the fault never applies proves nothing.
+   */
   readonly skip: (reason: string) => never;
 }
 
 /** The export `nemesis` of a file such as `--nemesis ./step-down.ts`, or one of a target's `faults`. */
 export interface NemesisDefinition<Injected = unknown> {
-  /** Starts the fault. `evidence` and `heal` receive the result. */
+  /**
+   * Starts the fault. `evidence` and `heal` receive the result. If the call fails while another fault
+   * stops a node, and the run has no effective fault of this kind yet, Gong calls `heal` and repeats
+   * it. It does so for up to a third of `--hook-timeout`, unless the call has used `cluster`.
+   */
   inject(context: FaultContext): Injected | Promise<Injected>;
   /** Ends the fault. It also runs after `inject` has failed, and may run several times. */
   heal?(context: FaultContext, injected: Injected | undefined): unknown;
   /** Returns true once the fault has had its effect. A run without this evidence proves nothing. */
   evidence?(context: FaultContext, injected: Injected): boolean | Promise<boolean>;
-  /** The effects that the fault has without the controls of `cluster`. */
-  readonly effects?: readonly (typeof CUSTOM_FAULT_EFFECTS)[number][];
+  /**
+   * The effects that the fault has without the controls of `cluster`. With `may-crash-node`,
+   * `may-restart-node` or `may-pause-node`, it never overlaps a storage fault or `rolling`.
+   */
+  readonly effects?: readonly CustomFaultEffect[];
 }
 
 /** The record of a custom fault. */

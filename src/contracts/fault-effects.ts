@@ -55,6 +55,8 @@ export const CUSTOM_FAULT_EFFECTS = [
   'disturbs-clients',
 ] as const;
 
+export type CustomFaultEffect = (typeof CUSTOM_FAULT_EFFECTS)[number];
+
 const IMPLIED_EFFECTS: Partial<Record<FaultEffect, FaultEffect>> = {
   'crashes-node': 'may-crash-node',
   'may-crash-node': 'may-restart-node',

@@ -2,6 +2,7 @@
 
 /** The servers of `--endpoints`. */
 export interface RunningServers {
+  /** The URL of each server. */
   readonly urls: readonly string[];
   /** The time limit of each request. */
   readonly timeoutNs: number;
@@ -16,6 +17,7 @@ export interface VolatileData {
 }
 
 export interface VolatileDataSearch extends RunningServers {
+  /** Aborts when the run is interrupted. */
   readonly signal: AbortSignal;
   /** Receives a clause about each part of the store that Gong is not allowed to inspect. */
   readonly onUninspected: (clause: string) => void;
@@ -45,6 +47,8 @@ export interface Quota {
 }
 
 export interface Footprint {
+  /** The path of the target file that declares the footprint, if one does. */
+  readonly targetFile?: string;
   /** Describes the data of a run, such as `rows of the table gong_kv whose keys start with PREFIX`. */
   describe(keyPrefix: string): string;
   /** False if every run removes its data at its end. */
@@ -72,4 +76,20 @@ export interface Footprint {
    * @throws if keys may remain
    */
   removeKeys?(servers: RunningServers, keyPrefix: string): Promise<number | undefined>;
+}
+
+/** The member `footprint` of a target file. */
+export interface FootprintDefinition {
+  /**
+   * Returns data that the restart of a server would lose, or undefined if there is none. Gong then
+   * refuses faults that may restart a node. Keys that start with `gong-` do not count. The function
+   * must only read, and must reject if a server does not respond.
+   */
+  findVolatileData?(search: VolatileDataSearch): Promise<VolatileData | undefined>;
+  /**
+   * Removes the keys that start with the prefix, and returns their number if it is known. It must
+   * reject if keys may remain. A stored run never selects code, so `gong remove-keys` calls it only
+   * with `--target FILE`, for the runs that have this target's name.
+   */
+  removeKeys?(servers: RunningServers, keyPrefix: string): Promise<number | void>;
 }

@@ -6,7 +6,7 @@ import type { BatchLoading } from './batch.ts';
 import type { Client, Completion, Invocation, ServedByMetadata } from './client.ts';
 import type { AdminOutcome, Cluster, MembershipConfig, NodeFiles } from './cluster.ts';
 import type { NemesisDefinition } from './custom-nemesis.ts';
-import type { Footprint } from './footprint.ts';
+import type { Footprint, FootprintDefinition } from './footprint.ts';
 import type { NodeId } from './names.ts';
 import type { ServerAccess, ServerAddresses, ServerDefinition, UsedServers } from './servers.ts';
 
@@ -350,7 +350,12 @@ export interface TargetRequestBuilder {
  * other by the names and peers that they were launched with.
  */
 export interface TargetAdmin<Members = MembershipConfig> {
-  /** Returns the membership that the node at `url` knows, or undefined if it does not respond. */
+  /**
+   * Returns the membership that the node at `url` knows, or undefined if it does not respond. With
+   * `hasLeader`, Gong trusts only the leader. Otherwise a change is complete when every added node
+   * and every other responding member reports it, and these are a majority of the new members.
+   * Removed nodes and spares may report anything.
+   */
   members?(
     url: string,
     timeoutNs: number,
@@ -359,7 +364,9 @@ export interface TargetAdmin<Members = MembershipConfig> {
   /**
    * Asks the leader, or any member if the store has none, to make exactly these nodes the voters.
    * `done` means that the change is complete or that the cluster will complete it; no response means
-   * `unknown`. Gong repeats the request until `members` shows the change.
+   * `unknown`. Gong repeats the request until `members` shows the change, after a failure at another
+   * member. A change that is not complete after 15 s proves nothing. A removed node keeps running with
+   * its data, and the end of a run restores the first members.
    */
   changeMembers?(
     url: string,
@@ -474,8 +481,84 @@ export interface ArrangedServices {
   readonly awaitedSettings: Readonly<Record<string, string>>;
 }
 
+/** The declarations that built-in targets and target files share. */
+export interface TargetTraits {
+  /**
+   * True if the nodes elect a leader, and `probe` returns `role` and `term`. This enables faults
+   * such as `kill:leader`.
+   */
+  readonly hasLeader?: boolean;
+  /**
+   * Returns true if followers refuse the function `f`, so that Gong sends such final reads only to
+   * the leader. Requires `hasLeader`.
+   */
+  needsLeader?(f: string, readMode: string): boolean;
+  /**
+   * Declares that `probe` returns Raft's role and term. Two leaders in one term, or a former leader
+   * with a lower term, then fail the run instead of causing a warning. Requires `hasLeader`.
+   */
+  readonly protocol?: 'raft' | undefined;
+  /**
+   * The faults under which the store keeps its promise, such as `power` or `kill:one`. A hunt draws
+   * these faults, and `partition` implies `reset` and `slow`. `wipe` is available only if it is listed,
+   * and `wipe:during-faults` also lets it overlap other faults. Defaults to `['partition', 'kill',
+   * 'pause']`.
+   */
+  readonly survives?: readonly string[] | undefined;
+  /** Returns the further faults that the store survives with these settings, such as `power` with `fsync`. */
+  survivesWith?(settings: Readonly<Record<string, string>>, nodes: number): readonly string[];
+  /**
+   * Returns true if a node keeps its term and vote in a power failure. The protocol checks then
+   * continue across `power`, after which they otherwise allow a lower term.
+   */
+  survivesPowerFailure?(settings: Readonly<Record<string, string>>): boolean;
+  /**
+   * The store's own operations, such as `move-shard`, which become kinds of fault. Each value is
+   * the result of `defineNemesis`. They need no entry in `survives`.
+   */
+  readonly faults?: Readonly<Record<string, NemesisDefinition>> | undefined;
+  /**
+   * Glob patterns for the files that the fault `damage` corrupts, such as `['wal/*.log']`, relative
+   * to the data directory.
+   */
+  readonly dataFiles?: readonly string[] | undefined;
+  /** The settings that a hunt applies unless `--set` overrides them. Requires `resolveSettings`. */
+  readonly huntSettings?: HuntSettings | undefined;
+  /**
+   * The length of the longest string that the store keeps intact. The large values of
+   * `workload.largeShare` stay below it, and a limit below 2048 disables them.
+   */
+  readonly valueBytesMax?: number | undefined;
+  /**
+   * True if a node responds without waiting for its peers, as with asynchronous replication. Gong
+   * then does not require that clients notice a partition or a slow link.
+   */
+  readonly answersAlone?: boolean;
+  /**
+   * True if two clusters can run at once, because the nodes use only the ports and directories of
+   * their launch requests. `gong compare` and `gong sweep` then measure both variants together.
+   */
+  readonly simultaneous?: boolean | undefined;
+  /**
+   * True if a cluster needs several cores for a few hundred operations per second, and a node needs
+   * seconds to restart. Hunts then use less load and fewer jobs, and space their faults.
+   */
+  readonly isHeavy?: boolean;
+  /** The time that the nodes may take to start. Default 30 s, and 60 s in containers. */
+  readonly startNsMax?: number;
+  /**
+   * A node that Gong has started counts as crashed if it logs a line that matches one of these
+   * patterns, even if it keeps running.
+   */
+  readonly fatalPatterns?: readonly RegExp[];
+  /** The names of the settings that `connect` applies. With `--endpoints`, any other setting causes a warning. */
+  readonly clientSettings?: readonly string[] | undefined;
+  /** Returns the longest time that the store needs to detect a dead leader. Default 5 s. */
+  electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
+}
+
 /** A system under test: how to launch it, probe its status and connect to it. */
-export interface Target {
+export interface Target extends TargetTraits {
   readonly name: string;
   /** The supported read modes, the default first. */
   readonly readModes: readonly string[];
@@ -485,39 +568,8 @@ export interface Target {
   readonly functions: readonly string[];
   /** The types of Kubernetes object that its clients support. A workload that needs another is rejected. */
   readonly resources?: readonly string[];
-  /**
-   * True if the nodes elect a leader and `probe` reports role and term. Otherwise the cluster is
-   * ready when every node responds, and faults that target the leader are rejected.
-   */
-  readonly hasLeader?: boolean;
-  /**
-   * Set if the nodes run Raft, and `probe` reports their current Raft role and term. Two leaders in
-   * one term, or a former leader with a lower term, are then violations instead of warnings.
-   */
-  readonly protocol?: 'raft' | undefined;
   /** Whether a node may report an outdated term, so that the protocol checks must not run. */
   readonly reportsLaggingTerm?: boolean;
-  /** Whether nodes keep their term and vote in a power failure. By default they may not. */
-  survivesPowerFailure?(settings: Readonly<Record<string, string>>): boolean;
-  /**
-   * The faults under which the store keeps its guarantee, as `kind` or `kind:shape`. `gong hunt`
-   * draws these, and `partition` implies `reset` and `slow`. `wipe` must be listed to be available
-   * at all. Default: `partition`, `kill` and `pause`.
-   */
-  readonly survives?: readonly string[] | undefined;
-  /**
-   * The store's own operations by name, such as `move-shard`. Each is a kind of fault that may
-   * overlap others. `gong hunt` draws them, whether or not `survives` lists them.
-   */
-  readonly faults?: Readonly<Record<string, NemesisDefinition>> | undefined;
-  /** Returns the further faults that the store survives with these settings, such as `power`. */
-  survivesWith?(settings: Readonly<Record<string, string>>, nodes: number): readonly string[];
-  readonly huntSettings?: HuntSettings | undefined;
-  /**
-   * The length of the longest string that the store keeps intact as a value. `workload.largeShare`
-   * stays below it, and sends no strings to a store whose limit is below 2048.
-   */
-  readonly valueBytesMax?: number | undefined;
   /**
    * The node roles, if the target has several. Faults affect nodes of every role. A node that takes
    * no part in elections may omit role and term from its status.
@@ -528,21 +580,11 @@ export interface Target {
   /** Present if a target file can name this target in `uses`. */
   readonly asServer?: ServerAccess;
   /**
-   * True if a node responds without waiting for its peers, as with asynchronous replication.
-   * Clients may then not notice a cut or slow link, so only link counters prove that such a fault
-   * worked.
-   */
-  readonly answersAlone?: boolean;
-  /**
    * True if only followers open connections, to the leader. A one-way cut then blocks that
    * direction, since the other carries nothing. `probe` must report role and term, even without
    * `hasLeader`.
    */
   readonly onlyFollowersDial?: boolean;
-  /**
-   * Whether only the leader accepts the function `f`. Such final reads are sent only to the leader.
-   */
-  needsLeader?(f: string, readMode: string): boolean;
   /** True if any node may refuse clients, and Gong cannot know which. One node must serve the final reads. */
   readonly mayRefuseClients?: boolean;
   /**
@@ -597,11 +639,6 @@ export interface Target {
   readonly isolation?: SupportedIsolationLevels;
   /** Returns the number of nodes when `--nodes` is omitted. Default 5. */
   nodesDefault?(settings: Readonly<Record<string, string>>): number;
-  /**
-   * A node that logs a line matching one of these patterns counts as crashed, even if it keeps
-   * running.
-   */
-  readonly fatalPatterns?: readonly RegExp[];
   promises(context: PromiseContext): ConsistencyPromise;
   /**
    * Returns the command for one node. If absent, the target requires `--endpoints`.
@@ -625,8 +662,6 @@ export interface Target {
   readonly needsLinkProxies?: boolean;
   /** True if the nodes bypass link proxies, so that network faults need one address for each node. */
   readonly needsOwnAddresses?: boolean;
-  /** For a target file: see `TargetDefinition.simultaneous`. */
-  readonly simultaneous?: boolean | undefined;
   /** Absent if only one version of the target can be started. */
   readonly versions?: TargetVersions;
   /** Returns notes on anything unusual about the launches. Shown if the cluster fails to start. */
@@ -649,21 +684,12 @@ export interface Target {
    * @throws UserError (`usage`) if a setting is unknown or out of range
    */
   resolveSettings(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
-  /**
-   * The names of the settings that take effect although Gong does not configure the nodes, as with
-   * `--endpoints`. Undefined if they are unknown.
-   */
-  readonly clientSettings?: readonly string[] | undefined;
   /** The defaults of `gong bench` that differ from those of other commands, for nodes that Gong configures. */
   readonly benchSettings?: Readonly<Record<string, string>>;
   /** Names the protocol of the clients in the results, if the target has several. */
   clientProtocol?(settings: Readonly<Record<string, string>>): string;
   /** Returns warnings, shown before the run, about valid but probably unintended settings. */
   settingWarnings?(settings: Readonly<Record<string, string>>, nodes?: number): readonly string[];
-  /** The maximum time from a node's start until it serves, for stores that start slowly. */
-  readonly startNsMax?: number;
-  /** Returns the longest time that a healthy cluster needs to detect a dead leader. */
-  electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
   /**
    * Requests a node's status. Returns undefined on timeout; node errors never reject.
    *
@@ -693,11 +719,6 @@ export interface Target {
   attach?(context: ClientContext): AttachedClients;
   /** Waits until this many further clients of a node can work without a delay. */
   prepareClients?(url: string, options: ConnectOptions, clients: number): Promise<void>;
-  /**
-   * True if a cluster needs several cores for a few hundred operations per second, and a node needs
-   * seconds to restart. Hunts and comparisons then use less load, and hunts space their faults.
-   */
-  readonly isHeavy?: boolean;
   /** True if the user's code performs the operations, so that a workload may define their meaning. */
   readonly hasCustomClients?: boolean;
   /** True if each client needs a process. */
@@ -720,11 +741,6 @@ export interface Target {
   readonly damage?:
     | ((kind: DamageKind, files: ReadOnlyNodeFiles) => Promise<DataFileDamage | undefined>)
     | undefined;
-  /**
-   * Glob patterns for the files that hold a node's data, relative to its data directory. The fault
-   * `damage` flips bits in these files and truncates them.
-   */
-  readonly dataFiles?: readonly string[] | undefined;
   /** Without it, a hunt cannot tell whether its scenario made a node install a snapshot. */
   readonly snapshots?: SnapshotTraits | ConfigurableSnapshots | undefined;
 }
@@ -737,7 +753,7 @@ export type LaunchableTarget = Required<Pick<Target, 'launch'>>;
  * `Target` and contains its failures: if it throws or hangs, the run ends with a verdict or with an
  * error that names the file, and the store is never blamed.
  */
-export interface TargetDefinition<Server extends string = string> {
+export interface TargetDefinition<Server extends string = string> extends TargetTraits {
   /** The name of the store in results. Defaults to the file name without its extension. */
   readonly name?: string;
   /**
@@ -747,46 +763,8 @@ export interface TargetDefinition<Server extends string = string> {
   readonly functions: readonly string[];
   /** The valid values of `--read-mode`, the default first. Defaults to `['default']`. */
   readonly readModes?: readonly string[];
-  /**
-   * True if the nodes elect a leader, and `probe` returns `role` and `term`. This enables faults
-   * such as `kill:leader`.
-   */
-  readonly hasLeader?: boolean;
-  /**
-   * Returns true if followers refuse the function `f`, so that Gong sends such final reads only to
-   * the leader. Requires `hasLeader`.
-   */
-  needsLeader?(f: string, readMode: string): boolean;
-  /**
-   * Declares that `probe` returns Raft's role and term. Two leaders in one term, or a former leader
-   * with a lower term, then fail the run instead of causing a warning. Requires `hasLeader`.
-   */
-  readonly protocol?: 'raft';
-  /**
-   * The faults under which the store keeps its promise, such as `power` or `kill:one`. A hunt draws
-   * these faults. `wipe` is available only if it is listed. Defaults to `['partition', 'kill',
-   * 'pause']`.
-   */
-  readonly survives?: readonly string[];
-  /**
-   * The store's own operations, such as `move-shard`, which become kinds of fault. Each value is
-   * the result of `defineNemesis`. They need no entry in `survives`.
-   */
-  readonly faults?: Readonly<Record<string, NemesisDefinition>>;
-  /**
-   * Glob patterns for the files that the fault `damage` corrupts, such as `['wal/*.log']`, relative
-   * to the data directory.
-   */
-  readonly dataFiles?: readonly string[];
   /** Lets a hunt confirm that it has made a lagging node install a snapshot. */
   readonly snapshots?: SnapshotTraits;
-  /** The settings that a hunt applies unless `--set` overrides them. Requires `resolveSettings`. */
-  readonly huntSettings?: HuntSettings;
-  /**
-   * The length of the longest string that the store keeps intact. The large values of
-   * `workload.largeShare` stay below it, and a limit below 2048 disables them.
-   */
-  readonly valueBytesMax?: number;
   /** The number of nodes to start when `--nodes` is omitted. */
   readonly nodes?: number;
   /**
@@ -801,16 +779,6 @@ export interface TargetDefinition<Server extends string = string> {
    * name is a role, and `--set NAME.SETTING=VALUE` configures its server.
    */
   readonly uses?: Readonly<Record<Server, ServerDefinition>>;
-  /**
-   * True if a node responds without waiting for its peers, as with asynchronous replication. Gong
-   * then does not require that clients notice a partition or a slow link.
-   */
-  readonly answersAlone?: boolean;
-  /**
-   * True if two clusters can run at once, because the nodes use only the ports and directories of
-   * their launch requests. `gong compare` and `gong sweep` then measure both variants together.
-   */
-  readonly simultaneous?: boolean;
   /** Returns the consistency that the store promises under the given settings. */
   promises(context: PromiseContext): ConsistencyPromise;
   /** Returns a node's command for `--cluster local` and `netns`. */
@@ -822,22 +790,11 @@ export interface TargetDefinition<Server extends string = string> {
    * for the first time. The nodes may not listen yet. Gong repeats the call until it resolves.
    */
   bootstrap?(nodes: readonly StartedNode[]): Promise<void> | void;
-  /** The time that the nodes may take to start. Default 30 s, and 60 s in containers. */
-  readonly startNsMax?: number;
-  /**
-   * A node that Gong has started counts as crashed if it logs a line that matches one of these
-   * patterns, even if it keeps running.
-   */
-  readonly fatalPatterns?: readonly RegExp[];
   /**
    * Validates `--set` values and adds defaults; its errors are shown. If absent, there are no
    * settings.
    */
   resolveSettings?(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
-  /** The names of the settings that `connect` applies. With `--endpoints`, any other setting causes a warning. */
-  readonly clientSettings?: readonly string[];
-  /** Returns the longest time that the store needs to detect a dead leader. Default 5 s. */
-  electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
   /**
    * Checks whether a node is serving; `{}` is a sufficient response. Undefined, a rejection or no
    * result within `timeoutNs` means that it is not.
@@ -862,9 +819,12 @@ export interface TargetDefinition<Server extends string = string> {
   /**
    * Admin operations: `members` and `changeMembers` for `--nemesis membership`,
    * `transferLeadership` for `transfer`. A rejection is an unknown outcome, unless it is a
-   * `NeverSentError`. Gong must start the nodes, and `transfer` requires `hasLeader`.
+   * `NeverSentError`. Gong must start the nodes, and `transfer` and `membership:remove-leader`
+   * require `hasLeader`.
    */
   readonly admin?: AdminDefinition;
+  /** With `--endpoints`: protects the data of the running cluster, and removes the keys of a run. */
+  readonly footprint?: FootprintDefinition;
 }
 
 /** A target file whose clients are processes of a driver. Omitted members come from its handshake. */

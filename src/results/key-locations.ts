@@ -1,12 +1,12 @@
 import { appendFile, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeDirectories } from './make-directories.ts';
-import type { Manifest } from './manifest.ts';
+import type { FootprintRecord, Manifest } from './manifest.ts';
 import { makeFileWriteError } from './write-error.ts';
 
 /** The fields of a manifest that locate the keys of a run. Older releases omit `footprint`. */
 export interface KeyLocation extends Pick<Manifest, 'target' | 'config'> {
-  readonly footprint?: { readonly isRemovable: boolean } | undefined;
+  readonly footprint?: Pick<FootprintRecord, 'isRemovable' | 'targetFile'> | undefined;
 }
 
 /** A result lists in this file the keys of the runs whose directories it does not contain. */

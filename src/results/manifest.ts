@@ -93,6 +93,8 @@ export interface FootprintRecord {
   readonly stays: boolean;
   /** True if `gong remove-keys` can remove the data. */
   readonly isRemovable: boolean;
+  /** The target file that `gong remove-keys` needs for that. */
+  readonly targetFile?: string;
 }
 
 /** The anomalies that the target documents for the settings and the workload of a run. */

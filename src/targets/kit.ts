@@ -6,6 +6,7 @@
 export type { AnomalyKind, Weakness } from '../contracts/anomaly.ts';
 export type { Invocation } from '../contracts/client.ts';
 export type { AdminOutcome } from '../contracts/cluster.ts';
+export type { FootprintDefinition } from '../contracts/footprint.ts';
 export type {
   AdminDefinition,
   Answer,

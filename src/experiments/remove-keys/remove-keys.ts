@@ -1,4 +1,5 @@
 import type { Footprint } from '../../contracts/footprint.ts';
+import type { Target } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { addressOf, describeEndpoint, entryOf } from '../../lib/endpoint.ts';
 import { EXIT, worstExit } from '../../lib/exit-codes.ts';
@@ -6,6 +7,7 @@ import { exitCodeOf, usageError } from '../../lib/failure-message.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { errorMessage, plural } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
+import { loadTargetFile } from '../../targets/file/load.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { findRunPrefix } from '../../targets/key-prefix.ts';
 import {
@@ -25,6 +27,8 @@ const REQUEST_TIMEOUT_NS = 60 * SECOND;
 export interface RemoveKeysFlags {
   /** Replaces the recorded endpoints. */
   readonly endpoints?: string;
+  /** The path of a target file. */
+  readonly target?: string;
   readonly dryRun?: boolean;
   readonly json?: boolean;
   readonly verbose?: boolean;
@@ -48,6 +52,7 @@ export async function removeStoredKeys(
   control: ExperimentControl,
 ): Promise<ExperimentResult> {
   const given = readEndpoints(flags);
+  const file = flags.target === undefined ? undefined : await loadTargetFile(flags.target);
   const errors: unknown[] = [];
   const report = (error: unknown): void => {
     errors.push(error);
@@ -59,7 +64,7 @@ export async function removeStoredKeys(
   const recoveries = new Set<string>();
   for (const run of runs) {
     try {
-      const { footprint, urls } = loadFootprint(run, given);
+      const { footprint, urls } = loadFootprint(run, given, file?.target);
       const keys = flags.dryRun === true ? undefined : await removeKeys(footprint, run, urls);
       const count = keys === undefined ? 'the keys' : plural(keys, 'key');
       const action = flags.dryRun === true ? 'would remove' : 'removed';
@@ -81,14 +86,16 @@ export async function removeStoredKeys(
 }
 
 /**
- * Configures the built-in target as the run did. No file of the user is loaded.
+ * Configures the target as the run did. A stored run never selects a file of the user.
  *
  * @param given - the endpoints that replace the recorded ones
+ * @param named - the target of `--target`
  * @throws UserError (`usage`): GONG-E913, and the errors of the target's settings
  */
 function loadFootprint(
   run: StoredRun,
   given: readonly string[] | undefined,
+  named: Target | undefined,
 ): { readonly footprint: Footprint; readonly urls: readonly string[] } {
   const { keyPrefix, config, source } = run;
   const refuse = (why: string, fix: string): Error =>
@@ -98,7 +105,16 @@ function loadFootprint(
     throw refuse(`${JSON.stringify(keyPrefix)} is not the prefix of a run`, 'restore the file');
   if (run.isLive)
     throw refuse('the run may still be in progress', 'wait for its end, or a minute after a kill');
-  const target = TARGETS.get(run.target)?.();
+  const { isRemovable = true, targetFile } = run.footprint ?? {};
+  // SAFETY: a target file may have the name of a built-in target, but its own layout of the keys.
+  const isUserTarget = !isRemovable || targetFile !== undefined || !TARGETS.has(run.target);
+  const ofFile = named?.name === run.target ? named : undefined;
+  const target = isUserTarget ? ofFile : TARGETS.get(run.target)?.();
+  if (target === undefined && targetFile !== undefined)
+    throw refuse(
+      `only the target file of ${run.target} knows how the store keeps them`,
+      `pass that file, as in --target ${escapeToOneLine(targetFile)}`,
+    );
   if (target?.footprint?.stays === false)
     throw refuse(
       `a run of ${run.target} deletes its objects at its end`,
@@ -111,10 +127,7 @@ function loadFootprint(
   const resolved = target?.resolveSettings(Object.fromEntries(settings)) ?? {};
   const recorded = run.endpoints.map(entryOf).join();
   const listed = given ?? readEndpoints({ endpoints: recorded }) ?? [];
-  const isOpaque = target === undefined || run.footprint?.isRemovable === false;
-  const urls = isOpaque
-    ? []
-    : acceptEndpoints({ target, isUserTarget: false }, listed, resolved).urls;
+  const urls = target ? acceptEndpoints({ target, isUserTarget }, listed, resolved).urls : [];
   const moved = urls.find((url, i) => addressOf(url) !== addressOf(run.endpoints[i] ?? ''));
   // Another server would have no keys of the run, and their removal would seem to succeed.
   if (given === undefined && moved !== undefined)
@@ -123,11 +136,10 @@ function loadFootprint(
       `restore the variable, or confirm the new address with --endpoints ${recorded}`,
     );
   const { footprint } = target?.withSettings?.(resolved, urls) ?? target ?? {};
-  // A target file may have the name of a built-in target, but its own layout of the keys.
-  if (footprint?.removeKeys !== undefined && !isOpaque) return { footprint, urls };
+  if (footprint?.removeKeys !== undefined) return { footprint, urls };
   throw refuse(
     `Gong does not know how ${run.target} stores them`,
-    `remove the keys that start with ${keyPrefix} with the store's own tools`,
+    `remove the keys that start with ${keyPrefix} with the store's own tools${isUserTarget ? ', or pass a target file with footprint.removeKeys in --target' : ''}`,
   );
 }
 

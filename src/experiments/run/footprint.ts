@@ -35,6 +35,7 @@ export function recordFootprint(system: System, hasPrefix = true): FootprintReco
       : footprint.describe(shown),
     stays: footprint.stays,
     isRemovable: footprint.removeKeys !== undefined,
+    ...(footprint.removeKeys && footprint.targetFile && { targetFile: footprint.targetFile }),
   };
 }
 
@@ -47,7 +48,9 @@ export function describeWrites(system: System, hasPrefix: boolean): readonly str
     ? 'Gong deletes them at the end of the run'
     : isRemovable
       ? 'the keys stay until gong remove-keys removes them'
-      : 'the keys stay, and Gong can neither remove them nor check the quota and the other data of this store';
+      : system.target.footprint?.targetFile !== undefined
+        ? 'the keys stay, because the target file has no footprint.removeKeys'
+        : 'the keys stay, and Gong can neither remove them nor check the quota and the other data of this store';
   return [`  writes    ${escapeToOneLine(description)}; ${fate}`];
 }
 
@@ -75,8 +78,9 @@ export async function hasOperations({ history }: RunPaths): Promise<boolean> {
   return ((await stat(history).catch(() => undefined))?.size ?? 0) > 0;
 }
 
-export function formatRemovalCommand(directory: string): string {
-  return `npx gong remove-keys ${shellQuote(directory)}`;
+export function formatRemovalCommand(directory: string, targetFile: string | undefined): string {
+  const flag = targetFile === undefined ? '' : ` --target ${shellQuote(targetFile)}`;
+  return `npx gong remove-keys ${shellQuote(directory)}${flag}`;
 }
 
 /** Returns the sentence of a result about the keys of its runs, or undefined if none stay. */
@@ -90,7 +94,7 @@ export function describeRemainingKeys(
     staying.map(({ keyPrefix }) => (keyPrefix === KEY_PREFIX_STEM ? ANY_KEY_PREFIX : keyPrefix)),
   );
   const removal = staying.some(({ isRemovable }) => isRemovable)
-    ? `to remove them: ${formatRemovalCommand(directory)}`
+    ? `to remove them: ${formatRemovalCommand(directory, staying.find((one) => one.targetFile)?.targetFile)}`
     : "remove them with the store's own tools";
   const keys = Array.from(prefixes, (prefix) => `${prefix}*`).join(', ');
   return escapeToOneLine(`${keys} stay in the store; ${removal}`);

@@ -132,7 +132,9 @@ export function fullStoreError(sign: FullStoreSign, run: GuardedRun, directory: 
   const footprint = defined(findFootprint(run), 'only a running cluster has a guard');
   const { endpoints: urls = [] } = run;
   const commands = [
-    ...(footprint.removeKeys === undefined ? [] : [formatRemovalCommand(directory)]),
+    ...(footprint.removeKeys === undefined
+      ? []
+      : [formatRemovalCommand(directory, footprint.targetFile)]),
     ...footprint.listRecoveryCommands(urls),
   ];
   const advice = [

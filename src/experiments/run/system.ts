@@ -189,7 +189,7 @@ export async function loadSystemUnderTest(
       ...(clusterKind.unsupportedFaults ?? []),
       ...(clusterKind.probeUnsupportedFaults?.() ?? []),
     ]),
-    capabilities: supportedCapabilities(clusterKind, target),
+    capabilities: supportedCapabilities(clusterKind, { ...target, survives: configured.survives }),
     ...declared,
     nemeses: new Map(declared.nemeses).set(clock.kind, clock),
     readMode,

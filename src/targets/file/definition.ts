@@ -1,4 +1,5 @@
 import { ANOMALY_KINDS, WEAKNESS_CONDITIONS } from '../../contracts/anomaly.ts';
+import type { FootprintDefinition } from '../../contracts/footprint.ts';
 import type { ServerDefinition } from '../../contracts/servers.ts';
 import type {
   BuiltInClient,
@@ -8,6 +9,7 @@ import type {
   DriverTargetDefinition,
   TargetAdmin,
   TargetDefinition,
+  TargetTraits,
 } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { INSTANCE_ROLE, type NodeRole } from '../../lib/roles.ts';
@@ -88,6 +90,34 @@ const TYPE_PREDICATES_BY_NAME = {
   'object of functions': (value) => isRecord(value) && Object.values(value).every(isFunction),
 } satisfies Record<string, (value: unknown) => boolean>;
 
+/** The types of the traits, all of which are optional. */
+const TRAIT_PROPERTIES: Record<keyof TargetTraits, keyof typeof TYPE_PREDICATES_BY_NAME> = {
+  hasLeader: 'boolean',
+  needsLeader: 'function',
+  protocol: "'raft'",
+  survives: 'list of fault names',
+  survivesWith: 'function',
+  survivesPowerFailure: 'function',
+  faults: 'object',
+  dataFiles: 'list of strings',
+  huntSettings: '{ always?: settings, sometimes?: settings[] }',
+  valueBytesMax: 'positive integer',
+  answersAlone: 'boolean',
+  simultaneous: 'boolean',
+  isHeavy: 'boolean',
+  startNsMax: 'positive integer',
+  fatalPatterns: 'list of regular expressions',
+  clientSettings: 'list of setting names',
+  electionTimeoutNsMax: 'function',
+};
+
+/** Returns the traits that are plain values. Each function needs a guard of its own. */
+export function copyPlainTraits(definition: TargetTraits): TargetTraits {
+  const names = Object.entries(TRAIT_PROPERTIES).filter(([, kind]) => kind !== 'function');
+  const entries = names.map(([name]) => [name, Reflect.get(definition, name)]);
+  return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+}
+
 /** The members of a target definition, with their types and whether they are optional. */
 const DEFINITION_PROPERTIES: readonly (readonly [
   member: keyof (TargetDefinition & DriverTargetDefinition),
@@ -97,33 +127,23 @@ const DEFINITION_PROPERTIES: readonly (readonly [
   ['name', 'string', true],
   ['functions', 'list of strings', false],
   ['readModes', 'list of strings', true],
-  ['hasLeader', 'boolean', true],
-  ['needsLeader', 'function', true],
-  ['protocol', "'raft'", true],
-  ['survives', 'list of fault names', true],
-  ['faults', 'object', true],
-  ['dataFiles', 'list of strings', true],
   ['snapshots', '{ logPattern: RegExp, retainedWrites?: number }', true],
-  ['huntSettings', '{ always?: settings, sometimes?: settings[] }', true],
-  ['valueBytesMax', 'positive integer', true],
   ['nodes', 'positive integer', true],
   ['roles', 'list', true],
   ['uses', 'object', true],
-  ['answersAlone', 'boolean', true],
-  ['simultaneous', 'boolean', true],
   ['promises', 'function', false],
   ['launch', 'function', true],
   ['container', 'object', true],
   ['bootstrap', 'function', true],
-  ['startNsMax', 'positive integer', true],
-  ['fatalPatterns', 'list of regular expressions', true],
   ['resolveSettings', 'function', true],
-  ['clientSettings', 'list of setting names', true],
-  ['electionTimeoutNsMax', 'function', true],
   ['probe', 'function', false],
   ['connect', 'function', false],
   ['client', '{ builtIn } or { command }', true],
   ['admin', 'object of functions', true],
+  ['footprint', 'object of functions', true],
+  ...Object.entries(TRAIT_PROPERTIES).map(
+    ([member, kind]) => [member as keyof TargetTraits, kind, true] as const,
+  ),
 ];
 
 export const DEFINITION_MEMBER_NAMES: string[] = DEFINITION_PROPERTIES.map(([member]) => member);
@@ -160,6 +180,8 @@ const ADMIN_METHOD_NAMES: (keyof TargetAdmin)[] = [
   'changeMembers',
   'transferLeadership',
 ];
+
+const FOOTPRINT_METHOD_NAMES: (keyof FootprintDefinition)[] = ['findVolatileData', 'removeKeys'];
 
 /**
  * Validates the export of a target file.
@@ -200,6 +222,7 @@ export function validateTargetDefinition(
   if (isPlainObject) rejectUnknownProperty(file, '', exported, DEFINITION_MEMBER_NAMES);
   const definition = exported as TargetDefinition;
   rejectUnknownProperty(file, 'admin.', definition.admin ?? {}, ADMIN_METHOD_NAMES);
+  rejectUnknownProperty(file, 'footprint.', definition.footprint ?? {}, FOOTPRINT_METHOD_NAMES);
   if (definition.roles !== undefined) validateRoles(file, definition.roles);
   if (definition.uses !== undefined) validateServers(file, definition);
   if (definition.container !== undefined) validateContainer(file, definition.container);

@@ -24,10 +24,7 @@ import { formatError, isProgrammingError, joinLines } from './error-text.ts';
 import { requireExistingPath, resolveLaunchPaths, type SearchDirectories } from './launch-paths.ts';
 import { callUserFunction, targetFileError, type UserCodeBoundary } from './user-code.ts';
 
-type StartMembers = Pick<
-  Target,
-  'launch' | 'launchNotes' | 'versions' | 'container' | 'bootstrap' | 'fatalPatterns'
->;
+type StartMembers = Pick<Target, 'launch' | 'launchNotes' | 'versions' | 'container' | 'bootstrap'>;
 
 /** Wraps the members of a target file that start nodes, and remembers each node's request. */
 export class GuardedLauncher {
@@ -60,12 +57,10 @@ export class GuardedLauncher {
   }
 
   buildTargetMembers(): StartMembers {
-    const { container, fatalPatterns = [] } = this.#definition;
+    const { container } = this.#definition;
     const hasLaunch = this.#definition.launch !== undefined;
-    // Gong also has the logs of the nodes of a Compose file.
-    if (!hasLaunch && container === undefined) return { fatalPatterns: [...fatalPatterns] };
+    if (!hasLaunch && container === undefined) return {};
     return {
-      fatalPatterns: [...fatalPatterns],
       ...(hasLaunch && {
         launch: (request) => this.#readLaunchSpec(this.#completeRequest(request)),
         launchNotes: () => [...this.#missingPaths],

@@ -17,6 +17,8 @@ import { redirectTargets } from '../http/request-context.ts';
 import { isRecord, parseMembers } from '../responses.ts';
 import {
   asConsistencyPromise,
+  copyPlainTraits,
+  isArgumentList,
   isStringList,
   findMalformedTiming,
   findMalformedWeakness,
@@ -24,6 +26,7 @@ import {
 } from './definition.ts';
 import { formatError, firstLine, formatValue } from './error-text.ts';
 import { ContractCheckingClient } from './guarded-client.ts';
+import { wrapFootprint } from './guarded-footprint.ts';
 import { GuardedLauncher } from './guarded-launch.ts';
 import { probeNodeStatus } from './guarded-probe.ts';
 import {
@@ -49,17 +52,8 @@ export function wrapWithContractChecks(
   const { code } = setup;
   const file = { definition, code };
   const written = new WrittenTypesByModel();
-  const hasLeader = definition.hasLeader ?? false;
   const launcher = new GuardedLauncher(definition, code);
-  const {
-    roles,
-    answersAlone = false,
-    protocol,
-    survives,
-    huntSettings,
-    nodes,
-    startNsMax,
-  } = definition;
+  const { roles, snapshots, nodes, footprint } = definition;
   let runSettings: UnparsedSettingValues = {};
   let runCluster: Cluster | undefined;
   const listNodes = (): readonly StartedNode[] => launcher.listStartedNodes(runCluster);
@@ -68,25 +62,24 @@ export function wrapWithContractChecks(
     readModes: [...(definition.readModes ?? ['default'])],
     functions: [...(definition.functions ?? [])],
     hasCustomClients: true,
-    hasLeader,
+    hasLeader: false,
+    answersAlone: false,
+    ...copyPlainTraits(definition),
     roles,
-    answersAlone,
-    simultaneous: definition.simultaneous,
-    protocol,
-    survives,
-    faults: definition.faults,
-    dataFiles: definition.dataFiles,
-    snapshots: definition.snapshots,
-    huntSettings,
-    valueBytesMax: definition.valueBytesMax,
+    snapshots,
     ...(nodes !== undefined && { nodesDefault: () => nodes }),
     needsLeader: (f, readMode) =>
       callUserFunction(code, 'needsLeader', () => definition.needsLeader?.(f, readMode)) === true,
     promises: (context) => readPromisedConsistency(file, context),
     resolveSettings: (settings) => resolveSettings(file, settings),
-    clientSettings: definition.clientSettings,
     ...launcher.buildTargetMembers(),
-    ...(startNsMax !== undefined && { startNsMax }),
+    ...(definition.survivesWith !== undefined && {
+      survivesWith: (settings, count) => readSurvivedFaults(file, settings, count),
+    }),
+    ...(definition.survivesPowerFailure !== undefined && {
+      survivesPowerFailure: (settings) => readPowerSurvival(file, settings),
+    }),
+    ...(footprint !== undefined && { footprint: wrapFootprint(footprint, code) }),
     ...(definition.electionTimeoutNsMax !== undefined && {
       electionTimeoutNsMax: (settings: UnparsedSettingValues) =>
         readElectionTimeout(file, settings),
@@ -205,6 +198,29 @@ function readElectionTimeout(
   );
   if (typeof ns === 'number' && Number.isFinite(ns) && ns > 0) return ns;
   throw targetFileError(code, 'electionTimeoutNsMax must return a positive number of nanoseconds');
+}
+
+function readSurvivedFaults(
+  { definition, code }: DefinitionWithErrorBoundary,
+  settings: UnparsedSettingValues,
+  nodes: number,
+): readonly string[] {
+  const faults: unknown = callUserFunction(code, 'survivesWith', () =>
+    definition.survivesWith?.({ ...settings }, nodes),
+  );
+  if (isArgumentList(faults)) return faults;
+  throw targetFileError(code, "survivesWith must return a list of fault names, such as ['power']");
+}
+
+function readPowerSurvival(
+  { definition, code }: DefinitionWithErrorBoundary,
+  settings: UnparsedSettingValues,
+): boolean {
+  const survives: unknown = callUserFunction(code, 'survivesPowerFailure', () =>
+    definition.survivesPowerFailure?.({ ...settings }),
+  );
+  if (typeof survives === 'boolean') return survives;
+  throw targetFileError(code, 'survivesPowerFailure must return true or false');
 }
 
 /** Wraps a target file's admin operations, so that any misbehaviour becomes an unknown outcome. */

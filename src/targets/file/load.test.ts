@@ -305,3 +305,44 @@ test('probe and admin receive the started nodes', async () => {
   expect(await target.probe('http://127.0.0.1:1', 60e9)).toMatchObject({ id: '/n1' });
   expect(await target.admin?.members?.('', 60e9)).toMatchObject({ voters: ['n1'] });
 });
+
+test('a target file declares its traits, and its functions receive the settings', async () => {
+  const { target } = await load(
+    `export const target = { ${literal({
+      isHeavy: 'true',
+      survivesWith: "({ sync }, nodes) => (sync === 'on' && nodes > 1 ? ['power'] : [])",
+      survivesPowerFailure: "({ sync }) => sync === 'on'",
+    })} };`,
+  );
+  expect(target.isHeavy).toBe(true);
+  expect([1, 3].map((nodes) => target.survivesWith?.({ sync: 'on' }, nodes))).toEqual([
+    [],
+    ['power'],
+  ]);
+  expect(['on', 'off'].map((sync) => target.survivesPowerFailure?.({ sync }))).toEqual([
+    true,
+    false,
+  ]);
+});
+
+test.each([
+  [{ isHeavy: '1' }, 'GONG-E143'],
+  [{ footprint: '{ readQuotas() {} }' }, 'GONG-E143'],
+  [{ survivesWith: "() => 'power'" }, 'GONG-E144'],
+  [{ survivesPowerFailure: 'async () => true' }, 'GONG-E144'],
+  [{ footprint: '{ findVolatileData: () => true }' }, 'GONG-E144'],
+])('the trait %j is refused with %s', async (members, code) => {
+  const use = async () => {
+    const { target } = await load(`export const target = { ${literal(members)} };`);
+    target.survivesWith?.({}, 1);
+    target.survivesPowerFailure?.({});
+    const { signal } = new AbortController();
+    await target.footprint?.findVolatileData({
+      urls: [],
+      timeoutNs: 1e9,
+      signal,
+      onUninspected() {},
+    });
+  };
+  await expect(use()).rejects.toMatchObject({ code });
+});

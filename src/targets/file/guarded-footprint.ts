@@ -1,0 +1,38 @@
+import type { Footprint, FootprintDefinition, RunningServers } from '../../contracts/footprint.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
+import { revealUrl } from '../endpoints/url.ts';
+import { BASIC_FOOTPRINT } from '../footprint.ts';
+import { isRecord } from '../responses.ts';
+import { targetFileError, type UserCodeBoundary } from './user-code.ts';
+
+/** `timeoutNs` limits one request, and a call may need many. */
+const REQUEST_TIMEOUTS_PER_CALL = 10;
+
+/** Completes a target file's footprint, and checks the results of its functions. */
+export function wrapFootprint(definition: FootprintDefinition, code: UserCodeBoundary): Footprint {
+  const call = <Servers extends RunningServers>(
+    servers: Servers,
+    act: (revealed: Servers) => unknown,
+  ): Promise<unknown> =>
+    code.runWithTimeout((REQUEST_TIMEOUTS_PER_CALL * servers.timeoutNs) / MILLISECOND, () =>
+      act({ ...servers, urls: servers.urls.map(revealUrl) }),
+    );
+  return {
+    ...BASIC_FOOTPRINT,
+    targetFile: code.file,
+    async findVolatileData(search) {
+      const found = await call(search, (one) => definition.findVolatileData?.(one));
+      if (found === undefined) return undefined;
+      const { finding, remedy } = isRecord(found) ? found : {};
+      if (typeof finding === 'string' && typeof remedy === 'string') return { finding, remedy };
+      const what = 'footprint.findVolatileData must return { finding, remedy } or undefined';
+      throw targetFileError(code, what);
+    },
+    ...(definition.removeKeys !== undefined && {
+      async removeKeys(servers, keyPrefix) {
+        const count = await call(servers, (one) => definition.removeKeys?.(one, keyPrefix));
+        return Number.isInteger(count) ? Number(count) : undefined;
+      },
+    }),
+  };
+}
