@@ -238,7 +238,10 @@ export const ERROR_TEXTS: ErrorTexts = {
     'use the names and bounds that gong workloads NAME lists',
   ],
   E164: ['--operation-timeout exceeds 24 days, which is the limit of a timer'],
-  E165: ['--spares was given, but Gong cannot change the members of this cluster'],
+  E165: [
+    '--spares was given, but Gong cannot change the members of this cluster',
+    'remove --spares, define admin in the target file, or declare the effect changes-members in a custom fault',
+  ],
   E166: ['--read-from needs a leader, but no node reports that role'],
   E171: [
     'a threshold cannot be parsed, or gong stale got a threshold that is not about staleness',

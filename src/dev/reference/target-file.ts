@@ -10,6 +10,8 @@ results. [Testing your own store](../guides/own-store.md) has a complete example
 
 A member with \`?\` is optional. A name with \`Ns\` holds nanoseconds, and a \`NodeId\` is a name such as \`n1\`.`;
 
+const CUSTOM_NEMESIS = 'src/contracts/custom-nemesis.ts';
+
 /** The types in the order of the page. The default file is `src/contracts/target.ts`. */
 const SECTIONS: readonly (readonly [type: string, introduction: string, file?: string])[] = [
   ['TargetDefinition', 'A target file exports this object as `target`, or as its default export.'],
@@ -69,12 +71,41 @@ const SECTIONS: readonly (readonly [type: string, introduction: string, file?: s
     'HuntSettings',
     "A [hunt](../guides/hunt.md) applies `huntSettings`. They must not weaken the store's guarantee.",
   ],
+  [
+    'NemesisDefinition',
+    'Each entry of `faults`, and the export of a [fault file](../guides/custom-workloads.md#write-a-fault-file), is the result of `defineNemesis` with these members.',
+    CUSTOM_NEMESIS,
+  ],
+  [
+    'FaultContext',
+    'The functions of a custom fault receive this context. A `FaultNode` has an `id` such as `n1`, a client `url`, and its `role` if the target has roles.',
+    CUSTOM_NEMESIS,
+  ],
+  [
+    'FaultControls',
+    "`cluster` has these controls, whose effects Gong undoes after the fault. A `LinkEnd` is a node, or `'clients'` with the effect `disturbs-clients`. `kill`, `pause` and `erase` wait for the end of a storage fault or of `rolling`, outside the time of `--hook-timeout`. Those faults in turn wait while the custom fault holds a node killed or paused.",
+    CUSTOM_NEMESIS,
+  ],
   ['SnapshotTraits', '`snapshots` has these members.'],
   [
     'TargetAdmin',
     "`admin` is an `AdminDefinition`, which has these functions; [Change the members](../guides/own-store.md#change-the-members) has an example. Their argument `nodes` has the addresses and data directories of all nodes. An `AdminOutcome` is `{ type: 'done' }`, `{ type: 'refused', error }` or `{ type: 'unknown', error }`.",
   ],
-  ['MembersDefinition', '`admin.members` returns these `Members`. Nodes have the names that Gong gives them.'],
+  [
+    'MembersDefinition',
+    '`admin.members` returns these `Members`. Nodes have the names that Gong gives them.',
+  ],
+  [
+    'FootprintDefinition',
+    '`footprint` has these functions; see [The data of a running cluster](../guides/existing-data.md).',
+    'src/contracts/footprint.ts',
+  ],
+  [
+    'VolatileDataSearch',
+    '`findVolatileData` receives this request. `removeKeys` receives only `urls` and `timeoutNs`.',
+    'src/contracts/footprint.ts',
+  ],
+  ['VolatileData', '`findVolatileData` returns this description.', 'src/contracts/footprint.ts'],
 ];
 
 /** Formats the reference page of target files from the comments of their types. */
