@@ -129,26 +129,31 @@ function defineScenarioKind(
   };
 }
 
-/** The quick pass shows whether the store has any sites. */
-const waitsForSites = ({ turns }: HuntState): boolean =>
+const awaitsSites = ({ turns }: HuntState): boolean =>
   turns.isPending(['trials', quickStorage.name]);
 
-export const STORAGE_TRIALS: TrialKind = defineScenarioKind(
+/** The quick pass shows whether the store has any sites. Until then, such a kind only earns credit. */
+function defineSiteKind(...definition: Parameters<typeof defineScenarioKind>): TrialKind {
+  const kind = defineScenarioKind(...definition);
+  return { ...kind, draw: (request, state) => (awaitsSites(state) ? [] : kind.draw(request, state)) };
+}
+
+export const STORAGE_TRIALS: TrialKind = defineSiteKind(
   {
     name: 'storage',
     lengthNs: 20 * SECOND,
     purpose: 'writes',
-    share: (state) => (waitsForSites(state) ? 0 : state.hasUntestedSites ? 35 : 12),
+    share: (state) => (state.hasUntestedSites || awaitsSites(state) ? 35 : 12),
   },
   isStorage,
 );
 
-const diskTrials = defineScenarioKind(
+const diskTrials = defineSiteKind(
   {
     name: 'disk-errors',
     lengthNs: 14 * SECOND,
     purpose: 'any',
-    share: (state) => (waitsForSites(state) ? 0 : hasUntried(state, isDisk) ? 15 : 6),
+    share: (state) => (hasUntried(state, isDisk) ? 15 : 6),
   },
   isDisk,
 );

@@ -19,7 +19,8 @@ import {
 
 /** A node that has ignored an error gets this long to write more. */
 const FAULT_NS = 200 * MILLISECOND;
-const CRASH_NS = 20 * MILLISECOND;
+/** A shorter crash could end before any request of an open loop has reached its victims. */
+const CRASH_NS = 150 * MILLISECOND;
 /** The clients write for this long before a fault without a site, so that the nodes take snapshots. */
 const WRITING_NS = SECOND;
 /**
