@@ -48,6 +48,27 @@ describe.runIf(canRun)('storage faults', () => {
     );
   });
 
+  test('a crash with a recovery interrupts the restart at the sites that load does not reach', async () => {
+    await using directory = await createTempDirectory();
+    const cwd = directory.path;
+    const crash = { kind: 'crash-point', shape: 'one', at: '1s', duration: '300ms', recovery: {} };
+    const args = [
+      'run',
+      '--bin',
+      LOG_NODE,
+      '--rate',
+      '200/s',
+      '--json',
+      ...scheduleFlags(cwd, '6s', crash),
+    ];
+    const { faults }: RunJson = JSON.parse(
+      (await gong(args, { id: randomUUID(), cwd, exit: 0 })).stdout,
+    );
+    expect(faults).toMatchObject([
+      { value: { recovery: expect.arrayContaining(['after truncate log']) } },
+    ]);
+  });
+
   test('a run that replays a run directory strikes at the same site', async () => {
     await using directory = await createTempDirectory();
     const cwd = directory.path;

@@ -10,7 +10,10 @@ export function addHuntCommand({ program, runTrial, setExit }: CommandContext): 
     .description('search for bugs with many short runs, and shrink the first failure')
     .option('--budget <time>', 'time limit of the search', '5m')
     .option('--keep-going', 'search for the whole budget instead of stopping at the first finding')
-    .option('--continue', 'start with what the latest hunt of this target and these settings has left untested')
+    .option(
+      '--continue',
+      'start with what the latest hunt of this target and these settings has left untested',
+    )
     .option('--jobs <n>', 'number of trials to run at once (default: depends on cores and target)')
     .option(
       '--shrink-budget <time>',

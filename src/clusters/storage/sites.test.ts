@@ -45,54 +45,55 @@ test('random names that look like words do not create ever more sites', () => {
   expect(new Set(sites).size).toBeLessThan(30);
 });
 
-test('a fault skips frequent and tested points at first, and any point in the end', () => {
-  const sites = [
-    { site: 'write wal', count: 900, isOrdinary: true },
-    { site: 'rename snap', count: 2, isOrdinary: true },
-  ];
-  const chooser = new SiteChooser();
-  const listStages = (tested: string[] = []) =>
-    chooser.listStages(
-      {
-        nodes: [nodeId('n1')],
-        action: 'kill',
-        tested,
-        random: { ...makeRandom(1), float: () => 0.9 },
-        signal: AbortSignal.abort(),
-      },
-      sites,
-    );
-  const stages = listStages(['after rename snap']);
-  expect(stages.map(({ trap }) => trap.skipped)).toEqual([
-    ['before write wal', 'after write wal', 'after rename snap'],
-    ['after rename snap'],
-    [],
-  ]);
-  // No untested rare point was in reach, so the next fault may repeat one.
-  chooser.recordStage(defined(stages[0], 'no stage'), undefined);
-  expect(listStages()[0]?.trap.skipped).toEqual(['before write wal', 'after write wal']);
+const STORE_SITES = [
+  { site: 'write wal', count: 900, isOrdinary: true },
+  { site: 'rename snap', count: 9, isOrdinary: true },
+  { site: 'sync wal', count: 900, isOrdinary: true },
+  { site: 'sync snap', count: 9, isOrdinary: true },
+  { site: 'truncate wal', count: 1, isOrdinary: false },
+];
+const CRASH = {
+  nodes: [nodeId('n1')],
+  action: 'kill',
+  random: makeRandom(1),
+  signal: AbortSignal.abort(),
+} as const;
+
+test('a crash first waits for the moment after each rename and truncation, and takes any point in the end', () => {
+  const stages = new SiteChooser().listStages(
+    { ...CRASH, tested: ['after rename snap'] },
+    STORE_SITES,
+  );
+  expect(stages[0]).toMatchObject({
+    awaited: ['truncate wal'],
+    trap: {
+      moments: ['after'],
+      operations: expect.arrayContaining(['rename', 'truncate', 'remove']),
+    },
+  });
+  expect(stages[1]?.trap.skipped).toEqual(
+    expect.arrayContaining(['after write wal', 'before rename snap']),
+  );
+  expect(stages[1]?.trap.skipped).not.toContain('after sync snap');
+  expect(stages.at(-1)?.trap.skipped).toEqual([]);
 });
 
-test('a crash of several nodes waits once for each rename, even for a tested one', () => {
-  const sites = [
-    { site: 'write wal', count: 9, isOrdinary: true },
-    { site: 'rename snap', count: 9, isOrdinary: true },
-  ];
+test('after a timeout, no fault waits for that site again, and the tested points stay tested', () => {
   const chooser = new SiteChooser();
-  const findFirstPoint = (...names: string[]) =>
-    chooser.listStages(
-      {
-        nodes: names.map(nodeId),
-        action: 'kill',
-        tested: ['after rename snap'],
-        random: makeRandom(1),
-        signal: AbortSignal.abort(),
-      },
-      sites,
-    )[0]?.trap.only;
-  expect(findFirstPoint('n1')).toBeUndefined();
-  expect(findFirstPoint('n1', 'n2')).toEqual({ site: 'rename snap', moment: 'after' });
-  expect(findFirstPoint('n1', 'n2')).toBeUndefined();
+  const [first] = chooser.listStages({ ...CRASH, tested: ['after rename snap'] }, STORE_SITES);
+  chooser.recordTimeout(defined(first, 'no stage'));
+  const [next] = chooser.listStages(CRASH, STORE_SITES);
+  expect(next?.awaited).not.toContain('truncate wal');
+  expect(next?.trap.skipped).toContain('after rename snap');
+});
+
+test('a provoked crash waits for its provocation at the sites that load alone does not reach', () => {
+  const [first] = new SiteChooser().listStages({ ...CRASH, provocationNs: 2e9 }, STORE_SITES);
+  expect(first?.waitMs).toBe(2_000);
+  expect(first?.trap.skipped).toEqual(
+    expect.arrayContaining(['after write wal', 'after rename snap']),
+  );
+  expect(first?.trap.skipped).not.toContain('after truncate wal');
 });
 
 test('the first fault avoids the files that a syncing store never syncs', () => {
@@ -112,7 +113,7 @@ test('the first fault avoids the files that a syncing store never syncs', () => 
   ]);
   expect(fallback?.trap.skipped).toEqual([]);
   const hit = { site: 'sync wal after write', moment: 'before', operation: 'sync wal' } as const;
-  chooser.recordStage(defined(untested, 'no stage'), hit);
+  chooser.recordHit(hit);
   expect(listStages().at(-2)?.trap.skipped).toEqual(['before sync wal after write']);
 });
 
@@ -134,6 +135,8 @@ test.each([
       { length: 5 },
       () => chooser.listStages(request, sites)[0]?.trap.skipped[0],
     );
-    expect(skipped).toEqual(skipped.map((_, i) => `before write ${i < count ? 'snap' : 'wal'}`));
+    expect(skipped.map((point) => point === 'before write snap')).toEqual(
+      skipped.map((_, i) => i < count),
+    );
   },
 );

@@ -1,6 +1,7 @@
 import { chmodSync, readFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createDiscardingStream } from '../../dev/testing/fake-terminal.ts';
+import { planHunt } from '../../dev/testing/planned-trials.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { FakeRunPerformer } from '../../dev/testing/scripted-runs.ts';
 import { SECOND } from '../../lib/duration.ts';
@@ -12,8 +13,6 @@ import { readWorkloadList } from '../run/mixed-config.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
 import { type HuntRequest, performHunt } from './hunt.ts';
 import { decideHuntOutcome } from './result.ts';
-import { listScenarios } from './scenarios/index.ts';
-import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { findDefaultJobLimits, resolveSearchSpace } from './space.ts';
 import { describeHuntPlan, describeHuntResult } from './terminal.ts';
 import { toReplayFile, type Trial } from './trial.ts';
@@ -23,12 +22,10 @@ import { addImpliedOptions } from '../run/implied-options.ts';
 const spaceOf = (options: ReplayOptions, nemesis?: string) =>
   resolveSearchSpace({ options, nemesis, defect: undefined });
 
-async function drawTrials(options: ReplayOptions, nemesis?: string): Promise<readonly Trial[]> {
-  const limits = { budgetNs: 3_600 * SECOND, jobs: { min: 1, max: 1 } };
-  const space = await spaceOf(options, nemesis);
-  const source = new TrialSource({ space, seed: '1', options, ...limits });
-  return Array.from({ length: 60 }, () => source.drawTrial(Infinity));
-}
+const drawTrials = async (options: ReplayOptions, nemesis?: string) =>
+  (await planHunt(options, { nemesis })).trials;
+
+const hasFaults = ({ faults }: Trial) => faults.length > 0;
 
 const writeTarget = (
   project: ScratchProject,
@@ -147,21 +144,6 @@ test.each([
   expect(findDefaultJobLimits((await spaceOf({ target })).base).max > 1).toBe(isParallel);
 });
 
-test('a hunt calibrates, and then gives each scenario a turn before it repeats one', async () => {
-  const trials = await drawTrials({ target: 'raft' });
-  const names = listScenarios({ target: makeRaftTarget() }).map(({ name }) => name);
-  const drawn = trials
-    .filter(({ options }) => options.nodes !== '1')
-    .flatMap(({ rounds = [] }) => rounds.flatMap((name) => name ?? []));
-  for (const cycle of [0, 1]) {
-    const turns = drawn.slice(cycle * names.length, (cycle + 1) * names.length);
-    expect(turns.toSorted()).toEqual(names.toSorted());
-  }
-  expect(trials[0]?.rounds).toEqual(['deposed-leader']);
-  expect(trials[0]?.faults[0]).toMatchObject({ shape: 'leader', untilFailover: true });
-  expect(distinct(trials, 'nodes')).toEqual(new Set(['1', '3', '5']));
-});
-
 test.each([
   ['3.5.13', [], []],
   ['3.5.14', [], ['etcd.server.experimental-snapshot-catchup-entries=100']],
@@ -192,36 +174,16 @@ test('the operations of a store accompany some turns of a scenario, and are opti
         ? [faults.filter(({ round = 0, shape }) => rounds[round] === name && shape === 'custom')]
         : [],
     );
-  const [first, second] = listOperations('crash-points');
-  expect(new Set(first?.map(({ isOptional }) => isOptional))).toEqual(new Set([true]));
-  expect(second).toEqual([]);
+  for (const own of listOperations('crash-points').slice(0, 2))
+    expect(new Set(own.map(({ isOptional }) => isOptional))).toEqual(new Set([true]));
+  expect(
+    listOperations('leader-succession')
+      .slice(0, 2)
+      .map(({ length }) => length > 0),
+  ).toEqual([true, false]);
   expect(listOperations('deposed-leader')[0]).toEqual([]);
   for (const name of ['lagging-follower', 'lease-steps'])
     expect(listOperations(name)[0]).toEqual([]);
-});
-
-test('after two minutes, a single node gets its storage scenarios, also in the first cycle', async () => {
-  const [options, budgetNs] = [{ target: 'etcd' }, 600 * SECOND];
-  const space = await spaceOf(options);
-  const source = new TrialSource({ space, seed: '1', options, budgetNs, jobs: { min: 1, max: 1 } });
-  const trials = [0, 119, 120, 121].map((seconds) => source.drawTrial(budgetNs - seconds * SECOND));
-  expect(trials.map((one) => one.options.nodes)).toEqual(['3', '3', '3', '1']);
-  expect(trials[3]?.rounds).toContain('crash-points');
-});
-
-test('after two minutes, every second trial is contended until each workload has had one', async () => {
-  const [options, budgetNs] = [{ target: 'etcd' }, 600 * SECOND];
-  const space = await spaceOf(options);
-  const source = new TrialSource({ space, seed: '1', options, budgetNs, jobs: { min: 1, max: 1 } });
-  const early = [0, 60, 119].map((seconds) => source.drawTrial(budgetNs - seconds * SECOND));
-  expect(early.filter((one) => one.isContended)).toEqual([]);
-  const later = Array.from({ length: 30 }, () => source.drawTrial(400 * SECOND));
-  const contended = later.filter((one) => one.isContended);
-  expect(contended).toEqual(later.filter((_, i) => i % 2 === 0).slice(0, contended.length));
-  expect(contended.length).toBeLessThan(10);
-  expect(distinct(contended, 'workload')).toEqual(distinct(later, 'workload'));
-  for (const { faults, options: own } of contended)
-    expect([faults, own.rate, own.duration]).toEqual([[], undefined, '20s']);
 });
 
 test('a workload has had each optional setting after two turns', async () => {
@@ -234,23 +196,10 @@ test('a workload has had each optional setting after two turns', async () => {
 });
 
 test('exactly the trials that check leases step the clocks without other faults', async () => {
-  const trials = await drawTrials({ target: 'etcd' });
+  const trials = (await drawTrials({ target: 'etcd' })).filter(hasFaults);
   const withLeases = trials.map(({ options }) => options.workload?.split(',').includes('lease'));
   expect(withLeases).toContain(true);
   expect(trials.map(({ rounds }) => rounds?.includes('lease-steps'))).toEqual(withLeases);
-});
-
-test('the first trials draw every permitted kind of fault, and some run without the filter', async () => {
-  const { clusters } = await spaceOf({ target: 'raft' });
-  const trials = (await drawTrials({ target: 'raft' })).slice(1, 14);
-  const kindsOf = (faults: readonly { kind: string }[] = []) =>
-    new Set(faults.map(({ kind }) => kind));
-  const drawn = kindsOf(trials.flatMap(({ faults }) => faults));
-  expect([...kindsOf(clusters[0]?.faults).difference(drawn)]).toEqual([]);
-  const filtered = trials.filter(({ faults }) =>
-    faults.some(({ kind }) => ['power', 'disk', 'crash-point'].includes(kind)),
-  );
-  expect(filtered.length).toBeLessThan(trials.length);
 });
 
 test('audits take at most a fifth of the search, and follow the scenario that needs one', async () => {
@@ -289,16 +238,19 @@ test('a trial fits the rest of the budget, and no round may start after it', asy
   }
 });
 
-test('half of the trials omit the faults that would activate an excuse', async () => {
+test('every second trial of a kind omits the faults that would activate an excuse', async () => {
   using project = new ScratchProject();
   const weakness = { allows: ['lost-write'], faults: ['kill'], note: 'a kill loses writes' };
   const target = writeTarget(project, ['partition', 'kill'], [weakness]);
   const trials = await drawTrials({ target });
-  const excusing = trials.filter(({ faults }) =>
-    faults.some(({ kind }) => kind === 'kill' || kind === 'crash-point'),
-  );
-  expect(excusing.length).toBeGreaterThan(20);
-  expect(excusing.length).toBeLessThanOrEqual(30);
+  for (const name of ['dense', 'scenarios']) {
+    const own = trials.filter(({ kind }) => kind === name);
+    const excusing = own.map(({ faults }) =>
+      faults.some(({ kind }) => kind === 'kill' || kind === 'crash-point'),
+    );
+    expect(excusing).toContain(true);
+    expect(excusing.filter((_, i) => i % 2 === 0)).not.toContain(true);
+  }
 });
 
 test.each([undefined, 'partition', 'kill:one,pause', 'partition:halves,slow'])(
@@ -310,7 +262,9 @@ test.each([undefined, 'partition', 'kill:one,pause', 'partition:halves,slow'])(
       const flags = { ...DEFAULT_RUN_FLAGS, ...addImpliedOptions({ schedule }) };
       const [first] = await readWorkloadList(flags);
       const { plan = [], audit } = first?.config ?? {};
-      expect(plan).toMatchObject(trial.faults.map(({ waitNs: _waitNs, ...fault }) => fault));
+      expect(plan).toMatchObject(
+        trial.faults.map(({ waitNs: _waitNs, victims: _victims, ...fault }) => fault),
+      );
       const kinds = [...plan, audit?.isolation ?? [], audit?.restart ?? []].flat();
       expect(kinds.filter(({ kind }) => nemesis?.includes(kind) === false)).toEqual([]);
     }
@@ -335,8 +289,8 @@ test('the plan of a hunt suggests only clusters that can run the built-in target
 test('a hunt without findings lists the scenarios and faults that it did not test', async () => {
   const result = await hunt([0, 5]);
   expect(result.scenarios?.slice(0, 3)).toMatchObject([
-    { name: 'deposed-leader', trials: 1 },
-    { trials: 1, reached: 0 },
+    { name: 'deposed-leader', trials: 2 },
+    { trials: 0, reached: 0, obstacle: null },
     { trials: 0, reached: 0, obstacle: null },
   ]);
   const text = describeHuntResult(result, createDiscardingStream());
@@ -349,7 +303,7 @@ test("the user's options apply to every trial, and replace the settings of their
   const set = ['raft.heartbeatInterval=400ms'];
   const options = { workload: 'kv', readMode: 'stale', nodes: '4', concurrency: '7', set };
   const trials = await drawTrials(options, 'pause');
-  for (const trial of trials) {
+  for (const trial of trials.filter(hasFaults)) {
     expect(trial.options).toMatchObject({ ...options, set: expect.arrayContaining(set) });
     expect(trial.options.set?.join()).not.toContain('electionTimeout');
     expect(new Set(trial.faults.map(({ kind }) => kind))).toEqual(new Set(['pause']));
@@ -365,7 +319,7 @@ test('a target file gets only the faults that it survives, one at a time if it n
   expect(new Set(kills.map(({ kind, shape }) => `${kind}:${shape}`))).toEqual(
     new Set(['kill:one', 'crash-point:one', 'crash-point:recovery']),
   );
-  expect(trials.filter(({ isExact }) => isExact)).toEqual([]);
+  expect(trials.filter(hasFaults).filter(({ isExact }) => isExact)).toEqual([]);
   expect(distinct(trials, 'nodes')).toEqual(new Set(['3']));
 });
 
@@ -475,7 +429,7 @@ test('storage faults and closed loops of writes stay apart from the other scenar
 
 test('a dense trial requires the evidence of kills, partitions and at most one other kind', async () => {
   const trials = await drawTrials({ target: 'raft', nodes: '3' });
-  const dense = trials.filter(({ rounds = [] }) => rounds.every((name) => name === undefined));
+  const dense = trials.filter(({ kind }) => kind === 'dense');
   expect(dense.length).toBeGreaterThan(0);
   for (const { faults } of dense) {
     const required = faults.filter(({ isOptional }) => isOptional !== true);
@@ -491,31 +445,11 @@ test.each([
 ] as const)(
   'whether later kills and partitions are optional follows from earlier trials that %s',
   async (_, exit, isWaived) => {
-    using sample = await createSampleRunDirectory({ isStale: true });
-    const record = await readRunRecord(sample.paths.root);
-    const options = { target: 'raft', nodes: '3' };
-    const limits = { budgetNs: 3_600 * SECOND, jobs: { min: 1, max: 1 } };
-    const source = new TrialSource({
-      space: await spaceOf(options),
-      seed: '1',
-      options,
-      ...limits,
-    });
-    const injected = record.faults.filter(({ outcome }) => outcome === 'injected').slice(0, 1);
-    const trials = Array.from({ length: 40 }, () => {
-      const trial = source.drawTrial(Infinity);
-      const faults = trial.faults.flatMap(({ kind }, fault) =>
-        injected.map((one) => ({ ...one, kind, fault })),
-      );
-      const result = { exit, finding: '', why: '', workloads: [], seconds: 1 };
-      source.learn(trial, { ...result, record: { ...record, faults } });
-      return trial;
-    });
+    const { trials } = await planHunt({ target: 'raft', nodes: '3' }, { trialsMax: 40, exit });
     const hasOptionalPartition = ({ faults }: Trial) =>
       faults.some(({ kind, isOptional }) => kind === 'partition' && isOptional === true);
-    const withoutStorms = trials.filter(({ rounds }) => !rounds?.includes('storm'));
-    expect(withoutStorms.slice(0, 4).some(hasOptionalPartition)).toBe(false);
-    expect(withoutStorms.some(hasOptionalPartition)).toBe(isWaived);
+    const dense = trials.filter(({ kind }) => kind === 'dense');
+    expect(dense.some(hasOptionalPartition)).toBe(isWaived);
     for (const { faults } of trials.filter((one) => one.faults.length > 0))
       expect(faults.some(({ round, isOptional }) => !round && !isOptional)).toBe(true);
   },
@@ -550,22 +484,18 @@ test('contended trials that pass do not outweigh inconclusive trials with faults
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
   onTestFinished(() => clock.mockRestore());
   const observer = { trialEnded: () => void (nowMs += 130_000), print: () => {} };
-  const { exit, trials, reasons } = await hunt([0, 0, 5, 0, 5], {
-    budgetNs: 640 * SECOND,
-    observer,
-  });
-  expect(reasons[0]?.text).toBe('most trials were inconclusive, apart from 2 without faults');
-  expect([exit, trials]).toEqual([5, { passed: 3, failed: 0, inconclusive: 2 }]);
-});
-
-test('a contended trial does not take the turn of the faults that would activate an excuse', async () => {
-  using project = new ScratchProject();
-  const weakness = { allows: ['lost-write'], faults: ['kill'], note: 'a restart loses writes' };
-  const options = { target: writeTarget(project, ['partition', 'kill'], [weakness]) };
-  const [space, budgetNs] = [await spaceOf(options), 600 * SECOND];
-  const source = new TrialSource({ space, seed: '1', options, budgetNs, jobs: { min: 1, max: 1 } });
-  const trials = Array.from({ length: 4 }, () => source.drawTrial(400 * SECOND));
-  expect(trials.map((one) => one.isContended === true)).toEqual([false, true, false, false]);
-  const hasKills = (trial?: Trial) => trial?.faults.some(({ kind }) => kind === 'kill');
-  expect([hasKills(trials[2]), hasKills(trials[3])]).toEqual([true, false]);
+  const run: HuntRequest['run'] = async ({ isContended }) => {
+    const result = {
+      finding: undefined,
+      why: 'scripted',
+      record: undefined,
+      workloads: [],
+      seconds: 1,
+    };
+    return { ...result, exit: isContended === true ? 0 : 5 };
+  };
+  const { exit, trials, reasons } = await hunt([0], { budgetNs: 1_600 * SECOND, observer, run });
+  expect(trials.passed).toBeGreaterThan(0);
+  expect(reasons[0]?.text).toContain(`apart from ${trials.passed} without faults`);
+  expect(exit).toBe(5);
 });

@@ -154,7 +154,12 @@ export function buildHuntGrid(current: StoredHunt, earlier: readonly StoredHunt[
   };
 }
 
-function describeScenarios({ kind, scenarios, scenario, hasReachedGoal = true }: LoggedTrial): string {
+function describeScenarios({
+  kind,
+  scenarios,
+  scenario,
+  hasReachedGoal = true,
+}: LoggedTrial): string {
   const turns = scenarios ?? (scenario === undefined ? [] : [{ name: scenario, hasReachedGoal }]);
   const names = turns.map((one) => one.name + (one.hasReachedGoal ? '' : ' (goal not reached)'));
   return names.join(', ') || (kind ?? 'search');

@@ -61,7 +61,10 @@ export function drawQuickRounds(
   const { context, random } = request;
   const rounds: Round[] = [];
   let usedNs = 0;
-  for (const group of Map.groupBy(faults, (one) => (rank(one) < OWN_ROUND ? rank(one) : one.kind)).values()) {
+  // Faults that must never overlap form a sequence, which has no rounds.
+  const findRound = (one: DrawableFault): number | string =>
+    !context.mayOverlap ? 0 : rank(one) < OWN_ROUND ? rank(one) : one.kind;
+  for (const group of Map.groupBy(faults, findRound).values()) {
     if (rounds.length > 0 && usedNs + context.limits.unitNs > context.limits.endNs) break;
     const schedule = new ScenarioSchedule({ ...context, turn: 0 }, random);
     for (const fault of group) if (schedule.hasTime()) addFault(schedule, fault);

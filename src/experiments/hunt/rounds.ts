@@ -26,6 +26,7 @@ const LAST_ROUND_SHARE_MIN = 0.4;
 export const ROUND_GAP_NS: number = SECOND / 2;
 /** One of this many dense trials may run under the system call filter. */
 const FILTERED_DENSE_PERIOD = 3;
+const FILL_UNITS_MIN = 3;
 const SERVICE_GAP_UNITS = { min: 0.1, max: 1 };
 
 /** The faults of one scenario or of one dense round, timed as if they began a trial. */
@@ -49,6 +50,8 @@ export interface RoundRequest {
   readonly auditNs: number;
   /** The number of earlier trials of this kind. */
   readonly turn: number;
+  /** Whether another trial of the quick pass must wait for the end of this one. */
+  readonly isAwaited: boolean;
   /** See `TrialKind.isSingleNode`. */
   readonly isSingleNode: boolean;
   readonly turns: Turns;
@@ -128,6 +131,21 @@ export function finishRound(
 ): Pick<Round, 'faults' | 'isExact' | 'lengthNs'> {
   const timed = toTimedSchedule(drawn, context);
   return { ...timed, lengthNs: Math.max(findEndNs(timed.faults), expectedEndNs) };
+}
+
+/** Appends further rounds to a trial that is much shorter than `lengthNs`. */
+export function fillTrial(
+  rounds: readonly Round[],
+  request: RoundRequest,
+  lengthNs: number,
+  draw: (rest: RoundRequest) => readonly Round[],
+): readonly Round[] {
+  const { context } = request;
+  const usedNs = rounds.reduce((sum, one) => sum + one.lengthNs + ROUND_GAP_NS, 0);
+  const leftNs = Math.min(lengthNs, context.limits.endNs) - usedNs;
+  if (rounds.length === 0 || leftNs < FILL_UNITS_MIN * context.limits.unitNs) return rounds;
+  const further = draw({ ...request, context: limitRound(context, leftNs, false) });
+  return [...rounds, ...further.filter(({ isExact }) => isExact === rounds[0]?.isExact)];
 }
 
 /** Fills a trial with rounds of random faults. */

@@ -68,7 +68,11 @@ export async function runHuntCommand(
   const jobs =
     typeof count === 'number' ? { min: count, max: count } : findDefaultJobLimits(space.base);
   const plan = describeHuntPlan({ ...overlap, space, seed, budgetNs, jobs });
-  const identity = { target: space.base.target.name, plantedBug: defect ?? null, set: options.set ?? [] };
+  const identity = {
+    target: space.base.target.name,
+    plantedBug: defect ?? null,
+    set: options.set ?? [],
+  };
   const earlier = flags.continue === true ? findHuntToContinue(resultsDir, identity) : undefined;
   const origin = earlier?.directory ?? 'no earlier hunt has this target and these settings';
   sendNote(control, wrapped(flags.continue === true ? `${plan}  continues ${origin}\n` : plan));

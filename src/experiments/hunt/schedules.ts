@@ -212,7 +212,8 @@ function drawKinds(
   const needsHealth: FaultPredicate = ({ effects }) => effects.includes('needs-healthy-cluster');
   const wipes = kindsOf(needsHealth);
   const others = kindsOf(
-    (one) => ![isKill, isPartition, isCustom, needsFilter, needsHealth].some((isKind) => isKind(one)),
+    (one) =>
+      ![isKill, isPartition, isCustom, needsFilter, needsHealth].some((isKind) => isKind(one)),
   );
   const primary = (PRIMARY_MIXES[round % PRIMARY_MIXES.length] ?? []).flatMap(kindsOf);
   // The offset keeps a kind from always meeting the same mix.
@@ -228,7 +229,9 @@ function drawKinds(
     ...kindsOf(needsFilter).filter(() => random.float() < STORAGE_KIND_PROBABILITY),
   ];
   if (kinds.length === 0) kinds.push(...random.shuffle(kindsOf(() => true)).slice(0, OTHER_KINDS));
-  return faults.filter((one) => kinds.includes(one.kind) && !(primary.length > 0 && needsHealth(one)));
+  return faults.filter(
+    (one) => kinds.includes(one.kind) && !(primary.length > 0 && needsHealth(one)),
+  );
 }
 
 export function drawFault(

@@ -10,8 +10,10 @@ test('the terminal and the page count the same faults, including those of a fail
   using project = new ScratchProject();
   const directory = await writeHunt(project.root, 11, 'failed', { faults: { kill: 2 } });
   const text = describeHuntResult(readHunt(directory).result, createDiscardingStream());
-  for (const output of [text, await renderStoredHuntPage(directory)])
-    expect(output).toMatch(/all trials:? +4 × kill[^]*passed faults:? +kill 2/);
+  expect(text).toMatch(/all trials +4 × kill[^]*passed faults +kill 2/);
+  const page = await renderStoredHuntPage(directory);
+  expect(page).toMatch(/all trials: 4 × kill/);
+  expect(page).toMatch(/>kill<.*>tested<.*in the failed trial 2; 2 /s);
 });
 
 test('the summary says how many passed faults showed evidence, unless all did', async () => {

@@ -19,7 +19,10 @@ const hasFailed = ({ exit }: Pick<LoggedTrial, 'exit'>): boolean =>
 function toRow(topic: string, { name, passed, failed, whyUntested }: Subject): readonly Cell[] {
   const numbers = failed.map(({ number }) => number).join(', ');
   const inFailed = `in the failed ${failed.length === 1 ? 'trial' : 'trials'} ${numbers}`;
-  const details = [...(failed.length === 0 ? [] : [inFailed]), ...(passed === undefined ? [] : [passed])];
+  const details = [
+    ...(failed.length === 0 ? [] : [inFailed]),
+    ...(passed === undefined ? [] : [passed]),
+  ];
   const result: Cell =
     details.length === 0
       ? { content: 'not tested', tone: 'doubt' }
@@ -32,11 +35,8 @@ export function buildTestedTable(result: HuntResult): TableBlock {
   const { trialLog, workloads, faults, untestedFaults = [], untestedWorkloads = [] } = result;
   const failed = trialLog.filter(hasFailed);
   const unreached =
-    result.findings.length > 0
-      ? 'the hunt ended before a trial passed with it'
-      : undefined;
-  const explain = (why: string): string =>
-    why.includes('--budget') ? (unreached ?? why) : why;
+    result.findings.length > 0 ? 'the hunt ended before a trial passed with it' : undefined;
+  const explain = (why: string): string => (why.includes('--budget') ? (unreached ?? why) : why);
   const scenarios = (result.scenarios ?? []).map((one): Subject => {
     const modes = listGoalsByMode(one).map(({ mode, reached }) =>
       reached === 0 ? `not with ${mode} reads` : `${reached} with ${mode} reads`,
@@ -44,7 +44,8 @@ export function buildTestedTable(result: HuntResult): TableBlock {
     const total = `goal reached in ${plural(one.reached, 'passed trial')}`;
     return {
       name: one.name,
-      passed: one.reached === 0 ? undefined : total + (modes.length > 0 ? `: ${modes.join(', ')}` : ''),
+      passed:
+        one.reached === 0 ? undefined : total + (modes.length > 0 ? `: ${modes.join(', ')}` : ''),
       failed: failed.filter(({ scenarios: own = [] }) => own.some(({ name }) => name === one.name)),
       whyUntested: explain(explainMissedGoal(one)),
     };

@@ -35,8 +35,10 @@ const hasReached = (scenario: string, ...faults: readonly Partial<InjectedFault>
 test('a scenario is judged by its own faults, and not at all if its round was skipped', () => {
   const five = Array.from({ length: 5 }, () => cut(9));
   const skipped = { outcome: 'skipped' } as unknown as InjectedFault;
-  expect(judge(['storm', cut(9)], ['storm', ...five], ['restart-all', skipped])).toEqual([
-    { name: 'storm', hasReachedGoal: false },
+  expect(
+    judge(['storm', cut(9)], ['late-messages', ...five], ['restart-all', skipped]),
+  ).toMatchObject([{ name: 'storm', hasReachedGoal: false }, { name: 'late-messages' }]);
+  expect(judge(['storm', cut(9)], ['storm', ...five])).toEqual([
     { name: 'storm', hasReachedGoal: true },
   ]);
 });
@@ -76,4 +78,14 @@ test('the operations of a store do not count towards the goal of a scenario', ()
   const four = Array.from({ length: 4 }, () => cut(9));
   expect(hasReached('storm', ...four, cut(9, { shape: 'one' }))).toBe(true);
   expect(hasReached('storm', ...four, cut(9, { shape: 'custom', required: [] }))).toBe(false);
+});
+
+test('a node has missed writes only if another node is absent when it returns', () => {
+  const first = cut(9, { otherWrites: 3, startedNs: 1, healedNs: 5 });
+  const second = (victims: string[], healedNs: number) =>
+    cut(9, { victims, startedNs: 4, healedNs } as Partial<InjectedFault>);
+  expect(hasReached('missed-writes', first, second(['n2'], 9))).toBe(true);
+  expect(hasReached('missed-writes', first, second(['n2'], 5))).toBe(false);
+  expect(hasReached('missed-writes', first, second(['n1'], 9))).toBe(false);
+  expect(hasReached('missed-writes', { ...first, otherWrites: 0 }, second(['n2'], 9))).toBe(false);
 });

@@ -13,7 +13,13 @@ import {
   readRunSites,
   type RunSites,
 } from '../../results/storage-coverage.ts';
-import { type HuntResult, type LoggedTrial, LONGER_SEARCH, type ScenarioTurn, type UntestedFault } from './result.ts';
+import {
+  type HuntResult,
+  type LoggedTrial,
+  LONGER_SEARCH,
+  type ScenarioTurn,
+  type UntestedFault,
+} from './result.ts';
 import { HUNT_SCENARIOS, listScenarios } from './scenarios/index.ts';
 import { findScenarioObstacle, type MeansOptions } from './means.ts';
 import { listRounds } from './trial-rounds.ts';
@@ -125,7 +131,9 @@ export class PassedTrials {
     const modes = new Set(options.space.workloads.flat().map(({ config }) => config.readMode));
     const scenarios = listScenarios(options.space.base).map((scenario) => {
       const own = trialLog.flatMap(({ exit, readMode, scenarios: turns = [] }) =>
-        turns.filter(({ name }) => name === scenario.name).map((turn) => ({ ...turn, exit, readMode })),
+        turns
+          .filter(({ name }) => name === scenario.name)
+          .map((turn) => ({ ...turn, exit, readMode })),
       );
       const reached = own.filter(
         ({ exit, hasReachedGoal }) => exit === EXIT.pass && hasReachedGoal,
@@ -140,7 +148,9 @@ export class PassedTrials {
         name,
         ...counts,
         reachedByMode: Object.fromEntries(
-          modes.values().map((mode) => [mode, reached.filter(({ readMode }) => readMode === mode).length]),
+          modes
+            .values()
+            .map((mode) => [mode, reached.filter(({ readMode }) => readMode === mode).length]),
         ),
         wasInterrupted,
         obstacle,

@@ -147,18 +147,39 @@ function listGoalRows(scenarios: readonly ScenarioCoverage[], itemsMax: number):
     const all = modes.length > 0 ? modes : [{ mode: '', label: '', reached: one.reached }];
     return all.map((own) => ({ ...own, name: one.name }));
   });
-  const byMode = Map.groupBy(goals.filter((one) => one.reached > 0), ({ label }) => label);
-  const missed = Map.groupBy(scenarios.filter((one) => one.reached === 0), explainMissedGoal);
+  const byMode = Map.groupBy(
+    goals.filter((one) => one.reached > 0),
+    ({ label }) => label,
+  );
+  const missed = Map.groupBy(
+    scenarios.filter((one) => one.reached === 0),
+    explainMissedGoal,
+  );
   // The read mode decides what a deposed leader answers. The other scenarios concern mostly writes.
   const missedModes = goals.filter((one) => one.reached === 0 && one.name === deposedLeader.name);
   return {
     'goal reached': [
-      ...Array.from(byMode, ([label, own]) => label + joinNames(own.map((one) => `${one.name} ${one.reached}`), itemsMax)),
+      ...Array.from(
+        byMode,
+        ([label, own]) =>
+          label +
+          joinNames(
+            own.map((one) => `${one.name} ${one.reached}`),
+            itemsMax,
+          ),
+      ),
       ...(byMode.size === 0 ? ['no scenario'] : []),
     ],
     'goal not reached': [
       ...missedModes.map(({ name, mode }) => `${name} with ${mode} reads: ${LONGER_SEARCH}`),
-      ...Array.from(missed, ([why, own]) => `${joinNames(own.map(({ name }) => name), itemsMax)}: ${why}`),
+      ...Array.from(
+        missed,
+        ([why, own]) =>
+          `${joinNames(
+            own.map(({ name }) => name),
+            itemsMax,
+          )}: ${why}`,
+      ),
     ],
   };
 }

@@ -8,6 +8,7 @@ import {
   drawDenseRounds,
   drawScenarioRound,
   drawScenarioRounds,
+  fillTrial,
   type Round,
   type RoundRequest,
   scenarioKey,
@@ -61,8 +62,6 @@ export const modeKey = (subject: string, mode: string): TurnKey => [
   `${subject} with ${mode} reads`,
 ];
 export const contentionKey = (workload: string): TurnKey => ['variants', `contended ${workload}`];
-/** The turn of `deposed-leader` that only shows whether a store without `hasLeader` fails over. */
-export const FAILOVER_PROBE: TurnKey = ['variants', 'failover probe'];
 
 const isStorage = (one: HuntScenario): boolean => one === crashPoints || one === powerFailures;
 const isDisk = (one: HuntScenario): boolean => one === diskErrors;
@@ -86,10 +85,13 @@ const deposedLeaders: TrialKind = {
   lengthNs: 10 * SECOND,
   purpose: 'any',
   share({ scenarios, means, readModes, turns }) {
+    const isUntried = (mode: string): boolean =>
+      turns.count(modeKey(deposedLeader.name, mode)) === 0;
+    // The first turn shows whether a store without `hasLeader` fails over.
     const isDue =
       means.hasLeader || means.failsOver === true
-        ? readModes.some((mode) => turns.count(modeKey(deposedLeader.name, mode)) === 0)
-        : turns.count(FAILOVER_PROBE) === 0;
+        ? readModes.some(isUntried)
+        : readModes.every(isUntried);
     return isDue && scenarios.includes(deposedLeader) ? QUICK : 0;
   },
   findSubject: () => deposedLeader.name,
@@ -97,8 +99,16 @@ const deposedLeaders: TrialKind = {
     [drawScenarioRound(deposedLeader, request, { turn: 0, isPlain: true }) ?? []].flat(),
 };
 
-/** The filter slows a store down and may keep it from starting, so the storage faults have their own trial. */
-function defineQuickKind(name: string, isOwn: FaultPredicate): TrialKind {
+/**
+ * The filter slows a store down and may keep it from starting, so the storage faults have their own trial.
+ *
+ * @param filler - the rounds that fill a trial up to a length that is worth its start and its checks
+ */
+function defineQuickKind(
+  name: string,
+  isOwn: FaultPredicate,
+  filler: Pick<TrialKind, 'lengthNs' | 'draw'>,
+): TrialKind {
   return {
     name,
     lengthNs: 30 * SECOND,
@@ -106,13 +116,30 @@ function defineQuickKind(name: string, isOwn: FaultPredicate): TrialKind {
     share: ({ means, turns, hasOwnTimes }) =>
       hasOwnTimes && listUntriedKinds(means, turns, isOwn).length > 0 ? QUICK : 0,
     findSubject: () => name,
-    draw: (request, { turns }) =>
-      drawQuickRounds(listUntriedKinds(request.context, turns, isOwn), request),
+    draw(request, state) {
+      const rounds = drawQuickRounds(
+        listUntriedKinds(request.context, state.turns, isOwn),
+        request,
+      );
+      return request.isAwaited
+        ? rounds
+        : fillTrial(rounds, request, filler.lengthNs, (rest) => filler.draw(rest, state));
+    },
   };
 }
 
-const quickFaults = defineQuickKind('quick-faults', (fault) => !needsFilter(fault));
-const quickStorage = defineQuickKind('quick-storage', needsFilter);
+const quickFaults = defineQuickKind('quick-faults', (fault) => !needsFilter(fault), {
+  lengthNs: 22 * SECOND,
+  draw: (request, state) => (prefersScenarios(state) ? [] : drawDenseRounds(request)),
+});
+const quickStorage = defineQuickKind('quick-storage', needsFilter, {
+  lengthNs: 7 * SECOND,
+  draw: (request, { scenarios }) =>
+    drawScenarioRounds(
+      scenarios.filter((one) => one === crashPoints),
+      request,
+    ),
+});
 
 /** Scenarios share a trial only if they need the same load, and all or none of them need the filter. */
 function defineScenarioKind(
@@ -135,7 +162,10 @@ const awaitsSites = ({ turns }: HuntState): boolean =>
 /** The quick pass shows whether the store has any sites. Until then, such a kind only earns credit. */
 function defineSiteKind(...definition: Parameters<typeof defineScenarioKind>): TrialKind {
   const kind = defineScenarioKind(...definition);
-  return { ...kind, draw: (request, state) => (awaitsSites(state) ? [] : kind.draw(request, state)) };
+  return {
+    ...kind,
+    draw: (request, state) => (awaitsSites(state) ? [] : kind.draw(request, state)),
+  };
 }
 
 export const STORAGE_TRIALS: TrialKind = defineSiteKind(

@@ -11,7 +11,6 @@ import { listPerformedTurns, listPlannedTurns } from './performed-turns.ts';
 import { chainRounds, type DrawnRounds } from './round-chain.ts';
 import { drawScenarioRound, type Round, type RoundRequest } from './rounds.ts';
 import { leaseSteps } from './scenarios/clock-step.ts';
-import { deposedLeader } from './scenarios/deposed-leader.ts';
 import { listScenarios, orderScenarios } from './scenarios/index.ts';
 import type { ScenarioMeans } from './scenarios/scenario.ts';
 import { DEFAULT_FAULTS_AT_ONCE, faultTimeUnitNs, needsFilter } from './schedules.ts';
@@ -29,7 +28,6 @@ import { type Claim, TimeShares } from './time-shares.ts';
 import {
   contentionKey,
   DENSE_TRIALS,
-  FAILOVER_PROBE,
   type HuntState,
   modeKey,
   prefersScenarios,
@@ -162,7 +160,8 @@ export class TrialSource {
     const shared = candidates.filter(({ share }) => share !== QUICK);
     const quick = candidates.filter(({ share }) => share === QUICK);
     for (const candidate of [...quick, ...this.#shares.order(shared, this.#scale(DENSE_TRIALS))]) {
-      const draft = this.#draft(candidate, { seed, leftNs, random });
+      const isAwaited = quick.length > this.#options.jobs.min;
+      const draft = this.#draft(candidate, { seed, leftNs, isAwaited, random });
       if (draft === undefined) continue;
       if (candidate.share !== QUICK)
         this.#shares.spend(shared, candidate.name, draft.rounds.lengthNs);
@@ -218,7 +217,12 @@ export class TrialSource {
   /** Returns undefined if the kind has no round that fits the rest of the budget. */
   #draft(
     candidate: Candidate,
-    { seed, leftNs, random }: { seed: string; leftNs: number; random: SeededRandomGenerator },
+    {
+      seed,
+      leftNs,
+      isAwaited,
+      random,
+    }: { seed: string } & Pick<RoundRequest, 'leftNs' | 'isAwaited' | 'random'>,
   ): TrialDraft | undefined {
     const { kind, state, share } = candidate;
     const { options, space } = this.#options;
@@ -252,7 +256,12 @@ export class TrialSource {
       const timeNs = isFirst
         ? Math.max(leftNs, 2 * kind.lengthNs)
         : leftNs - (isQuiet ? stallNs : 0);
-      const request = { ...this.#describeRounds(kind, cluster, mix, timeNs), turn, random };
+      const request = {
+        ...this.#describeRounds(kind, cluster, mix, timeNs),
+        turn,
+        isAwaited,
+        random,
+      };
       const drawn = kind.draw(request, state);
       if (drawn.length === 0 && (kind !== DENSE_TRIALS || cluster !== candidate.cluster)) continue;
       const rounds = chainRounds(isFirst ? drawn : this.#addLeaseSteps(drawn, request), {
@@ -344,8 +353,6 @@ export class TrialSource {
       ...(draft.purpose === 'contention' && { isContended: true }),
     };
     const { readMode } = draft.mix[0].config;
-    const isProbe = (subject: string): boolean =>
-      subject === deposedLeader.name && !state.means.hasLeader && state.means.failsOver !== true;
     const subjects = new Set([
       'trials',
       kind.findSubject(state),
@@ -353,7 +360,7 @@ export class TrialSource {
     ]);
     const certain: TurnKey[] = [
       ['trials', kind.name],
-      ...Array.from(subjects, (one) => (isProbe(one) ? FAILOVER_PROBE : modeKey(one, readMode))),
+      ...Array.from(subjects, (one) => modeKey(one, readMode)),
       ...draft.mix.map((one) => workloadKey(kind, one)),
       ...ofSettings,
     ];
@@ -423,7 +430,7 @@ export class TrialSource {
     cluster: ClusterChoice,
     mix: WorkloadMix,
     leftNs: number,
-  ): Omit<RoundRequest, 'turn' | 'random'> {
+  ): Omit<RoundRequest, 'turn' | 'isAwaited' | 'random'> {
     const { faultsAtOnce = DEFAULT_FAULTS_AT_ONCE, faultDuration, space, options } = this.#options;
     const means = this.#describeMeans(cluster, mix);
     const [unitNs, normalNs] = [this.#unitNs, this.#scale(kind)];

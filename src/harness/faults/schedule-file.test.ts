@@ -97,6 +97,35 @@ test('a plan loses its tested points and its unused faults, except a crash befor
   ]);
 });
 
+test('a replay interrupts a recovery at the recorded points, and at no others', () => {
+  const planned = {
+    ...planFault('crash-point', 'one'),
+    provocationNs: SECOND,
+    recovery: { tested: ['after sync a'] },
+  };
+  const repeat = (record: InjectedFault) =>
+    load(
+      serializeSchedule(toSchedule([record], { victims: 'planned', plan: [planned], lookUpShape })),
+    )[0];
+  const record = inject(planned);
+  const points = ['after truncate wal'];
+  expect(
+    repeat({ ...record, value: Object.assign({}, record.value, { recovery: points }) }),
+  ).toMatchObject({
+    provocationNs: SECOND,
+    recovery: { points },
+  });
+  expect(repeat(record)?.recovery).toBeUndefined();
+  const fault = {
+    kind: 'crash-point',
+    shape: 'one',
+    at: '1s',
+    duration: '1s',
+    recovery: { points: ['truncate wal'] },
+  };
+  expect(() => load({ schema: 1, faults: [fault] })).toThrow(/schedule/);
+});
+
 test('faults that were allowed to overlap keep their times, also in the output of a run', () => {
   const record = { ...inject(planFault('kill', 'leader')), overlapped: false };
   const written = serializeSchedule(toSchedule([record], { victims: 'by-shape', lookUpShape }));

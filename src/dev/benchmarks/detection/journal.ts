@@ -3,11 +3,14 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, truncateSy
 import path from 'node:path';
 import { randomSeed } from '../../../experiments/run/options.ts';
 
-/** The result of one hunt. */
-export interface Detection {
+export interface HuntKey {
   readonly suite: string;
   readonly bug: string;
   readonly seed: string;
+}
+
+/** The result of one hunt. */
+export interface Detection extends HuntKey {
   /** Null if the hunt found nothing. */
   readonly found: {
     readonly seconds: number;
@@ -18,10 +21,10 @@ export interface Detection {
 }
 
 /** Stores the hunts of an unfinished benchmark, so that the same command resumes it. */
-export class DetectionJournal {
+export class DetectionJournal<Entry extends HuntKey = Detection> {
   /** The seeds of the benchmark are this one and the following integers. */
   readonly firstSeed: number;
-  readonly detections: Detection[];
+  readonly detections: Entry[];
   readonly #file: string;
 
   /** @param settings - everything that distinguishes one benchmark from another */
@@ -35,17 +38,17 @@ export class DetectionJournal {
     if (complete !== text) truncateSync(this.#file, Buffer.byteLength(complete));
     const [header, ...lines] = complete.split('\n').slice(0, -1);
     this.firstSeed = Number(header ?? randomSeed());
-    this.detections = lines.map((line) => JSON.parse(line) as Detection);
+    this.detections = lines.map((line) => JSON.parse(line) as Entry);
     if (header === undefined) appendFileSync(this.#file, `${this.firstSeed}\n`);
   }
 
-  find({ suite, bug, seed }: Omit<Detection, 'found'>): Detection | undefined {
+  find({ suite, bug, seed }: HuntKey): Entry | undefined {
     return this.detections.find(
       (one) => one.suite === suite && one.bug === bug && one.seed === seed,
     );
   }
 
-  append(detection: Detection): void {
+  append(detection: Entry): void {
     appendFileSync(this.#file, `${JSON.stringify(detection)}\n`);
     this.detections.push(detection);
   }

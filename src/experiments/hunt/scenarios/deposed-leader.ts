@@ -5,7 +5,7 @@ import { findMissingFailover, type HuntScenario } from './scenario.ts';
  * The leader is isolated until its successor has acknowledged a write, which clients then request
  * from the old leader. This exposes local reads, long leases and writes without a quorum.
  *
- * Until a store without `hasLeader` has failed over, a turn only isolates each node once.
+ * Until a store without `hasLeader` has failed over, a turn omits the pauses.
  */
 export const deposedLeader: HuntScenario = {
   name: 'deposed-leader',
@@ -25,7 +25,7 @@ export const deposedLeader: HuntScenario = {
     const varied = context.hasLeader ? [...steps, ...steps] : steps;
     const isProbe = !context.hasLeader && context.failsOver === undefined;
     const ordered = isProbe
-      ? steps.slice(0, 1)
+      ? steps.slice(0, 2)
       : schedule.isVariation
         ? random.shuffle(varied)
         : steps;
