@@ -16,6 +16,10 @@ export async function runRunCommand(
   argv: readonly string[],
   hooks: RunHooks & RunSubstitutes,
 ): Promise<ExitCode> {
+  if (given.bisect !== undefined) {
+    const { runBisectPredicate } = await import('../experiments/hunt/bisect.ts');
+    return executeExperiment(given, (control) => runBisectPredicate(given, control));
+  }
   const options = addImpliedOptions(given);
   await enterNamespaces(options, { command: 'gong', argv }, true);
   // The manifest keeps the user's spelling if that names all options.

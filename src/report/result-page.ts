@@ -33,7 +33,7 @@ export type Block =
   | TableBlock
   | { readonly type: 'list'; readonly items: readonly Cell[]; readonly markdownMax?: number }
   | { readonly type: 'notes'; readonly notes: readonly Note[]; readonly labelWidth: number }
-  | { readonly type: 'command'; readonly command: string }
+  | { readonly type: 'command'; readonly command: string | readonly string[] }
   | (Box & { readonly type: 'finding'; readonly content: readonly Block[] })
   /** The reasons for the exit code. They come last in a terminal, and first in Markdown. */
   | (Box & { readonly type: 'outcome'; readonly items: readonly string[] });

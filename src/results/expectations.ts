@@ -3,6 +3,7 @@ import type { AnomalyKind } from '../contracts/anomaly.ts';
 /** A known violation: one entry of the `--expect` file. */
 export interface KnownViolationEntry {
   readonly target: string;
+  /** `*` stands for every workload. */
   readonly workload: string;
   /** The check that is expected to fail. Gates and thresholds cannot be excused. */
   readonly check: 'linearizable';
@@ -21,6 +22,10 @@ export interface KnownViolationEntry {
   readonly reason: string;
   /** The last day (UTC) on which the entry applies, such as `2026-12-31`. */
   readonly expires: string;
+}
+
+export function coversWorkload({ workload }: KnownViolationEntry, name: string): boolean {
+  return workload === '*' || workload === name;
 }
 
 /**

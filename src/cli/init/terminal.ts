@@ -16,7 +16,12 @@ export async function runFirstTest({
   workloads,
   options,
 }: StarterSuiteOptions): Promise<ExitCode> {
-  const run = { ...stringifyOptions(options), target, workload: workloads[0], duration: '10s' };
+  const run = {
+    ...stringifyOptions(options),
+    target,
+    ...(workloads && { workload: workloads[0] }),
+    duration: '10s',
+  };
   const child = spawn(process.execPath, buildChildArgs({ command: 'run', options: run }), {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });

@@ -573,6 +573,7 @@ export const ERROR_TEXTS: ErrorTexts = {
   ],
   E415: ['a piped history has its first transaction so late that Gong would have to read it twice'],
   E416: ['a read of 0 in the history may mean a written value or an absent key'],
+  E417: ['--bisect has no replay file with a measured rate, or is combined with --until-failure'],
   E420: [
     'the digest of a nightly run was not sent to the webhook',
     'check the URL in GONG_DIGEST_WEBHOOK and the proxy variables',

@@ -13,11 +13,14 @@ import type { Trial } from './trial.ts';
 /** Saves the trials of a hunt. An error becomes a reason of the outcome, and so masks no finding. */
 export class HuntEvidence {
   readonly problems: FailureReason[] = [];
-  readonly #resultsDir: string;
+  readonly #location: { readonly resultsDir: string; readonly suite: string };
   readonly #print: (line: string) => void;
 
-  constructor(resultsDir: string, print: (line: string) => void) {
-    this.#resultsDir = resultsDir;
+  constructor(
+    location: { readonly resultsDir: string; readonly suite: string },
+    print: (line: string) => void,
+  ) {
+    this.#location = location;
     this.#print = print;
   }
 
@@ -41,7 +44,7 @@ export class HuntEvidence {
       await writeTrialReports(trial, directory, true);
       return directory;
     };
-    const location = { resultsDir: this.#resultsDir, isLatest: true };
+    const location = { ...this.#location, isLatest: true };
     const saved = await this.attempt(copyTrial(trial, record, location).then(complete));
     if (saved !== undefined) return saved;
     const kept = (await this.attempt(keepTrialInTmpdir(record))) ?? record.paths.root;
@@ -55,7 +58,7 @@ export class HuntEvidence {
     record: LoadedRunDirectory,
     isCause: boolean,
   ): Promise<string | undefined> {
-    const location = { resultsDir: this.#resultsDir, isLatest: isCause };
+    const location = { ...this.#location, isLatest: isCause };
     const directory = await this.attempt(copyTrial(trial, record, location));
     if (directory !== undefined) await this.attempt(writeTrialReports(trial, directory, isCause));
     return directory;

@@ -36,7 +36,13 @@ import {
   makeInfraFailureReason,
   provedNothingReason,
 } from '../outcome/outcome.ts';
-import { judgeRepeat, kindToReproduce, type Recurrence } from '../outcome/recurrence.ts';
+import type { FailureKind } from '../outcome/failure-name.ts';
+import {
+  type FindingIdentity,
+  judgeRepeat,
+  kindToReproduce,
+  type Recurrence,
+} from '../outcome/recurrence.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
 import { findFinalOutage } from '../outcome/outage.ts';
 
@@ -56,8 +62,14 @@ export interface HuntRequest extends TrialSourceOptions {
   readonly defect: string | undefined;
   /** The time for shrinking and measuring all findings; 0 to skip both. */
   readonly shrinkBudgetNs: number | undefined;
+  /** The time after which no finding is shrunk any further. */
+  readonly limitNs?: number;
   readonly keepGoing: boolean;
+  /** A known finding is saved, but neither ends the search nor is shrunk. */
+  readonly isKnown?: (failure: FindingIdentity) => boolean;
   readonly resultsDir: string;
+  /** The nightly suite whose directory receives the runs and the locations of their keys. */
+  readonly suite?: string;
   readonly signal: AbortSignal;
   readonly observer: HuntObserver;
   /** Replaces `runTrial` in tests. */
@@ -75,6 +87,8 @@ export interface EndedTrial {
 export interface HuntObserver {
   trialEnded(ended: EndedTrial, totals: TrialCounts): void;
   print(line: string): void;
+  /** Called before the finding is shrunk. */
+  findingSaved?(finding: HuntFinding): Promise<void>;
 }
 
 interface SavedFailure extends EndedTrial {
@@ -82,6 +96,8 @@ interface SavedFailure extends EndedTrial {
   readonly directory: string;
   /** The trial without the faults that it did not inject. */
   readonly used: Trial;
+  readonly kind: FailureKind | undefined;
+  readonly isKnown: boolean;
 }
 
 export interface PerformedHunt {
@@ -137,7 +153,10 @@ class Hunt {
     this.#request = request;
     this.#scratch = scratch;
     this.#source = new TrialSource(request);
-    this.#evidence = new HuntEvidence(request.resultsDir, (line) => request.observer.print(line));
+    const { resultsDir, suite = 'hunt' } = request;
+    this.#evidence = new HuntEvidence({ resultsDir, suite }, (line) =>
+      request.observer.print(line),
+    );
   }
 
   async perform(): Promise<PerformedHunt> {
@@ -252,17 +271,18 @@ class Hunt {
   async #run(
     trial: Trial,
     signal: AbortSignal,
-    needsFinalReads = false,
+    kind?: FailureKind,
   ): Promise<{ result: TrialResult; directory: string }> {
-    const { run = runTrial, defect } = this.#request;
+    const { run = runTrial, defect, resultsDir, suite } = this.#request;
     const directory = path.join(this.#scratch, String(++this.#started));
     this.#runningMax = Math.max(this.#runningMax, ++this.#running);
-    const result = await run(trial, { directory, defect, needsFinalReads }, signal);
+    const result = await run(trial, { directory, defect, kind }, signal);
     this.#running--;
     // The directory of the trial is deleted, but its keys stay in a running cluster.
     const { manifest, outcome } = result.record ?? {};
-    if (manifest !== undefined && this.#directory !== undefined)
-      await this.#evidence.attempt(appendKeyLocation(this.#directory, manifest));
+    const ledger = suite === undefined ? this.#directory : path.join(resultsDir, suite);
+    if (manifest !== undefined && ledger !== undefined)
+      await this.#evidence.attempt(appendKeyLocation(ledger, manifest));
     for (const note of new Set(outcome?.notes).difference(this.#notes)) {
       this.#notes.add(note);
       this.#request.observer.print(note);
@@ -317,12 +337,15 @@ class Hunt {
     const { number, trial, result } = ended;
     const { exit, why, excused } = result;
     const isFailed = classifyRunExit(exit) === 'failed';
-    const known = Array.from(this.#failures.values(), (one) => one.result.exit);
+    const isLast = isFailed && !keepGoing && !this.#isKnown(result);
+    const known = [...this.#failures.values()].flatMap((one) =>
+      one.isKnown ? [] : one.result.exit,
+    );
     // A parallel trial that fails after the first finding counts only if it is worse.
-    const isLate = isFailed && !keepGoing && known.includes(worstExit([...known, exit]));
+    const isLate = isLast && known.includes(worstExit([...known, exit]));
     const isCounted = !isLate;
     if (!isCounted && !hasExcusedViolations(result)) return;
-    if (isFailed && !keepGoing) this.#searchEnded.abort();
+    if (isLast) this.#searchEnded.abort();
     const newStates = isCounted ? this.#source.learn(trial, result) : 0;
     const found = isFailed && isCounted ? await this.#saveNewFinding(ended) : undefined;
     const directory = found ?? (await this.#keepIfNotable(ended));
@@ -338,10 +361,17 @@ class Hunt {
     const { record, exit, finding: name = exitCodeName(exit) } = ended.result;
     if (record === undefined || this.#failures.has(name)) return undefined;
     const used = dropUnusedFaults(ended.trial, record);
-    const replay = { trial: used, finding: name, reproduction: null };
+    const { kind } = identifyFailure(ended.result);
+    const replay = { trial: used, finding: name, kind, reproduction: null };
     const directory = await this.#evidence.saveFinding(ended.trial, record, replay);
-    this.#failures.set(name, { ...ended, name, directory, used });
+    const failure = { ...ended, name, directory, used, kind, isKnown: this.#isKnown(ended.result) };
+    this.#failures.set(name, failure);
+    await this.#request.observer.findingSaved?.(await this.#shrinkFinding(failure, undefined));
     return directory;
+  }
+
+  #isKnown(result: TrialResult): boolean {
+    return this.#request.isKnown?.(identifyFailure(result)) === true;
   }
 
   async #saveProgress(): Promise<void> {
@@ -408,15 +438,20 @@ class Hunt {
   }
 
   async #shrinkFindings(): Promise<readonly HuntFinding[]> {
-    const { budgetNs, shrinkBudgetNs } = this.#request;
+    const { budgetNs, shrinkBudgetNs, limitNs = Infinity } = this.#request;
     const saved = [...this.#failures.values()];
     const leastNs = Math.min(budgetNs, SHRINK_BUDGET_NS_MIN);
     const nowNs = this.#elapsedNs();
-    const endNs = nowNs + (shrinkBudgetNs ?? Math.max(leastNs, budgetNs - nowNs));
+    const endNs = Math.min(
+      limitNs,
+      nowNs + (shrinkBudgetNs ?? Math.max(leastNs, budgetNs - nowNs)),
+    );
     const findings: HuntFinding[] = [];
     for (const [i, failure] of saved.entries()) {
-      const shareNs = (endNs - this.#elapsedNs()) / (saved.length - i);
-      const ownEndNs = shrinkBudgetNs === 0 ? undefined : this.#elapsedNs() + shareNs;
+      const shareNs =
+        (endNs - this.#elapsedNs()) / saved.slice(i).filter((one) => !one.isKnown).length;
+      const ownEndNs =
+        shrinkBudgetNs === 0 || failure.isKnown ? undefined : this.#elapsedNs() + shareNs;
       findings.push(await this.#shrinkFinding(failure, ownEndNs));
     }
     // The repeats may have added findings, which get no time of their own.
@@ -428,7 +463,7 @@ class Hunt {
   /** @param endNs - undefined to report the finding as it is */
   async #shrinkFinding(failure: SavedFailure, endNs: number | undefined): Promise<HuntFinding> {
     const { signal, observer, defect, space } = this.#request;
-    const { name, directory, used, result } = failure;
+    const { name, directory, used, result, kind } = failure;
     const shrunk =
       endNs === undefined
         ? undefined
@@ -440,11 +475,15 @@ class Hunt {
               trialSeconds: result.seconds,
               secondsLeft: () => (signal.aborted ? 0 : (endNs - this.#elapsedNs()) / SECOND),
               report: (line) => observer.print(`  ${line}`),
-            }).then((one) => writeReplayFile(directory, { finding: name, ...one }).then(() => one)),
+            }).then((one) =>
+              writeReplayFile(directory, { finding: name, kind, ...one }).then(() => one),
+            ),
           );
     const { trial, reproduction } = shrunk ?? { trial: used, reproduction: null };
     return {
       name,
+      kind,
+      anomaly: result.failures?.find(({ finding }) => finding === name)?.anomaly,
       exit: result.exit,
       sentence: result.why ?? '',
       diagnosis: result.failures?.find(({ finding }) => finding === name)?.diagnosis ?? null,
@@ -462,12 +501,10 @@ class Hunt {
   async #repeat(failed: TrialResult, trial: Trial, times: number): Promise<readonly Recurrence[]> {
     const { signal } = this.#request;
     const wanted = kindToReproduce(failed.failures ?? []);
-    // Only the final reads tell these two kinds apart.
-    const needsFinalReads = wanted === 'stale-read' || wanted === 'lost-write';
     const recurrences = await awaitAllSettled(
       Array.from({ length: times }, async () => {
         const number = this.#started + 1;
-        const { result, directory } = await this.#run(trial, signal, needsFinalReads);
+        const { result, directory } = await this.#run(trial, signal, wanted);
         const { recurrence, other } = judgeRepeat(wanted, result.failures ?? []);
         if (other !== undefined) {
           const own = { ...result, exit: other.exit, finding: other.finding, why: other.sentence };
@@ -504,4 +541,9 @@ class Hunt {
     if (isSaved) directory ??= await this.#evidence.saveTrial(trial, record, true);
     return { why, directory: directory ?? null };
   }
+}
+
+/** The finding of a repeat may be a crash that came with a violation. */
+function identifyFailure({ finding = '', failures = [], exit }: TrialResult): FindingIdentity {
+  return { finding, kind: kindToReproduce(failures.filter((one) => one.exit === exit)) };
 }

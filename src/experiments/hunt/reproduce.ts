@@ -53,13 +53,16 @@ export interface ReproduceOptions {
   readonly report: (line: string) => void;
 }
 
-/** Returns how many consecutive passes are unlikely if the true rate is at its lower bound. */
-export function countPassesToConfirm(counts: ReproductionCounts): number | null {
+/** Returns how many consecutive passes have at most the error rate, if the true rate is at its lower bound. */
+export function countPassesToConfirm(
+  counts: ReproductionCounts,
+  errorRate: number = 1 - CONFIDENCE,
+): number | null {
   const { failed, runs, otherFindings = 0 } = counts;
   if (failed === 0) return null;
   // A run with another finding may pass once that one is fixed, so it must not raise the rate.
   const rate = lowerConfidenceBound({ count: failed, of: runs + otherFindings }, CONFIDENCE);
-  return Math.ceil(Math.log(1 - CONFIDENCE) / Math.log(1 - rate));
+  return Math.ceil(Math.log(errorRate) / Math.log(1 - rate));
 }
 
 /** Removes the faults that had not started when a trial stopped, and names the sites of the others. */
@@ -144,7 +147,7 @@ export async function shrinkAndMeasure(
   return wasUnlucky && options.secondsLeft() > 0 ? shrinkFaults(failed, options) : shrunk;
 }
 
-function estimateSeconds({ options }: Trial): number {
+export function estimateSeconds({ options }: Pick<Trial, 'options'>): number {
   return ((parseDuration(options.duration ?? '') ?? Infinity) + TRIAL_OVERHEAD_NS) / SECOND;
 }
 

@@ -1,3 +1,5 @@
+import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import type { FailureKind } from '../outcome/failure-name.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { AuditOmission } from '../../results/audit.ts';
 import type { FindingDiagnosis } from '../../results/diagnosis.ts';
@@ -29,6 +31,9 @@ export interface TrialCounts {
 export interface HuntFinding {
   /** A name such as `store: not linearizable (register, stale-read)`. */
   readonly name: string;
+  /** The kind that a repeat must show, and the kind of the violation in the name. Absent in older results. */
+  readonly kind?: FailureKind | undefined;
+  readonly anomaly?: AnomalyKind | undefined;
   readonly exit: ExitCode;
   readonly sentence: string;
   /** Null unless the finding is a violation of the history. Absent in older results. */
@@ -46,7 +51,7 @@ export interface HuntFinding {
   /** The number of faults in the trial and in the replay file. */
   readonly trialFaults: number;
   readonly faults: number;
-  /** Null with `--no-shrink`, and for a finding that appeared in a repeat of another one. */
+  /** Null with `--no-shrink`, for a known finding, and for one that appeared in a repeat of another one. */
   readonly reproduction: Reproduction | null;
 }
 

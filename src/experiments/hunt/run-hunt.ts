@@ -1,13 +1,12 @@
 import { type HuntRequest, performHunt } from './hunt.ts';
 import { createHuntDirectory, saveHunt } from './save.ts';
 import { findHuntToContinue } from './stored.ts';
-import { activateDefect, findDefaultJobLimits, resolveSearchSpace } from './space.ts';
-import { refuseDataLossInSeries } from '../run/data-loss.ts';
+import { JOBS_MAX } from './jobs.ts';
+import { prepareHunt, requireHuntable } from './prepare.ts';
 import { sendRemainingKeys } from '../run/footprint.ts';
 import { parseDurationFlag, parseIntegerFlag } from '../run/flag-values.ts';
-import { parseOverlapFlags, randomSeed, type RunFlags } from '../run/options.ts';
+import { randomSeed, type RunFlags } from '../run/options.ts';
 import { INTERRUPT_MESSAGE } from '../run/run.ts';
-import { locateProgram } from '../run/tested-program.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { formatErrorForTerminal } from '../../lib/failure-message.ts';
 import { describeHuntPlan, describeHuntResult, HuntProgressView } from './terminal.ts';
@@ -19,15 +18,7 @@ import {
   sendResult,
   wrapped,
 } from '../control.ts';
-import {
-  type GivenOptions,
-  listOptionsIn,
-  omitOptions,
-  pickOptions,
-} from '../../lib/options/values.ts';
-import { addMaelstromDefaults } from '../run/implied-options.ts';
-
-const JOBS_MAX = 64;
+import { type GivenOptions, listOptionsIn, pickOptions } from '../../lib/options/values.ts';
 
 export interface HuntFlags extends Omit<RunFlags, 'nemesis'> {
   readonly nemesis?: string;
@@ -50,24 +41,20 @@ export async function runHuntCommand(
   control: ExperimentControl,
   run?: HuntRequest['run'],
 ): Promise<ExperimentResult<HuntResult>> {
-  const { defect, nemesis, resultsDir, shrinkBudget, seed = randomSeed() } = flags;
+  const { resultsDir, shrinkBudget, seed = randomSeed() } = flags;
   const budgetNs = parseDurationFlag('--budget', flags.budget);
   const shrinkBudgetNs =
     shrinkBudget === undefined ? undefined : parseDurationFlag('--shrink-budget', shrinkBudget);
-  const overlap = parseOverlapFlags(flags);
-  const fixed = pickOptions(pickOptions(given, listOptionsIn('hunt')), listOptionsIn('replay'));
-  const complete = activateDefect(addMaelstromDefaults({ target: flags.target, ...fixed }), defect);
-  // The trials scale the timeout of their clients, unless the user has set it.
-  const isTimeoutDefault = fixed.bin !== undefined && fixed.operationTimeout === undefined;
-  const options = omitOptions(complete, isTimeoutDefault ? ['operationTimeout'] : []);
-  const probesEngine = flags.dryRun !== true;
-  const space = await resolveSearchSpace({ options, defect, nemesis, probesEngine }, (text) =>
-    sendNote(control, text),
+  const count = flags.jobs
+    ? parseIntegerFlag('--jobs', flags.jobs, { min: 1, max: JOBS_MAX })
+    : undefined;
+  const own = { ...pickOptions(given, listOptionsIn('hunt')), target: flags.target };
+  const prepared = await prepareHunt(
+    { given: own, jobs: count, probesEngine: flags.dryRun !== true },
+    (text) => sendNote(control, text),
   );
-  const count = flags.jobs && parseIntegerFlag('--jobs', flags.jobs, { min: 1, max: JOBS_MAX });
-  const jobs =
-    typeof count === 'number' ? { min: count, max: count } : findDefaultJobLimits(space.base);
-  const plan = describeHuntPlan({ ...overlap, space, seed, budgetNs, jobs });
+  const { space, options, defect } = prepared;
+  const plan = describeHuntPlan({ ...prepared, seed, budgetNs });
   const identity = {
     target: space.base.target.name,
     plantedBug: defect ?? null,
@@ -77,22 +64,14 @@ export async function runHuntCommand(
   const origin = earlier?.directory ?? 'no earlier hunt has this target and these settings';
   sendNote(control, wrapped(flags.continue === true ? `${plan}  continues ${origin}\n` : plan));
   if (flags.dryRun === true) return { exit: EXIT.pass };
-  await space.base.clusterKind.requireAvailable?.();
-  // This throws if the program is not installed.
-  locateProgram(space.base);
-  const drawable = space.clusters.flatMap(({ faults }) => faults);
-  await refuseDataLossInSeries([space.base], control.signal, drawable);
+  await requireHuntable(space, control.signal);
   using observer = new HuntProgressView(control, budgetNs);
   control.onEvent({ type: 'start', abortNote: `interrupted: ${INTERRUPT_MESSAGE}\n` });
   const { result, directory } = await performHunt({
-    ...overlap,
-    space,
+    ...prepared,
     seed,
-    options,
-    defect,
     budgetNs,
     shrinkBudgetNs: flags.shrink ? shrinkBudgetNs : 0,
-    jobs,
     turns: earlier?.result.turns,
     keepGoing: flags.keepGoing === true,
     resultsDir,

@@ -17,6 +17,7 @@ import type { Reproduction } from './shrink.ts';
 import type { HuntResult } from './result.ts';
 import { HUNT_FILE, HUNT_PAGE_FILE, HUNTS_DIRECTORY } from './stored.ts';
 import { toReplayFile, type Trial } from './trial.ts';
+import type { FindingIdentity } from '../outcome/recurrence.ts';
 import { markFinished } from '../outcome/unfinished.ts';
 import { pickOptions } from '../../lib/options/values.ts';
 import { optionsToArgs } from '../../lib/options/command-line.ts';
@@ -28,7 +29,7 @@ function replayArgs(file: string, defect: string | undefined): readonly string[]
 }
 
 /**
- * Copies the run directory of a trial to `results/hunt`, and returns the new directory.
+ * Copies the run directory of a trial to the directory of a suite, and returns the new directory.
  *
  * @param isLatest - whether `results/latest` points at the copy
  * @throws UserError (`infrastructure`, GONG-E041)
@@ -36,10 +37,14 @@ function replayArgs(file: string, defect: string | undefined): readonly string[]
 export async function copyTrial(
   trial: Trial,
   { paths: from, manifest }: LoadedRunDirectory,
-  { resultsDir, isLatest }: { readonly resultsDir: string; readonly isLatest: boolean },
+  {
+    resultsDir,
+    suite,
+    isLatest,
+  }: { readonly resultsDir: string; readonly suite: string; readonly isLatest: boolean },
 ): Promise<string> {
   const startedAt = new Date(manifest?.startedAt ?? Date.now());
-  const location = { resultsDir, suite: 'hunt', seed: trial.options.seed ?? '', startedAt };
+  const location = { resultsDir, suite, seed: trial.options.seed ?? '', startedAt };
   const latest = isLatest ? await createDiscardableRunDir(location) : undefined;
   const root = latest?.root ?? (await createUniqueDirectory(location));
   try {
@@ -89,9 +94,8 @@ export async function writeTrialReports(
   await regenerateReports(await readRunRecord(paths.root), { html, defaultSettings });
 }
 
-export interface Replay {
+export interface Replay extends FindingIdentity {
   readonly trial: Trial;
-  readonly finding: string;
   readonly reproduction: Reproduction | null;
 }
 

@@ -1,5 +1,4 @@
 import type { SeededRandomGenerator } from '../../lib/prng.ts';
-import { drawTakeoverSchedule } from './scenarios/outdated-minority.ts';
 import { drawSchedule, mutateSchedule, type ScheduleLimits, type TrialFault } from './schedules.ts';
 
 /** The share of schedules that vary an earlier one instead of being drawn anew. */
@@ -9,8 +8,6 @@ const CORPUS_SIZE_MIN = 4;
 /** Each later trial lowers the weight of a schedule by this factor, as its states become common. */
 const WEIGHT_DECAY = 0.9;
 const WEIGHT_MIN = 0.001;
-/** One of this many new schedules is a takeover, because nightly runs have no other scenarios. */
-const TAKEOVER_PERIOD = 5;
 
 /** Draws fault schedules, and favours variations of those that reached new cluster states. */
 export class ScheduleSearch {
@@ -50,10 +47,6 @@ export class ScheduleSearch {
       random.float() < MUTATION_PROBABILITY
         ? mutateSchedule(parent.faults, limits, random)
         : [];
-    if (mutated.length > 0) return mutated;
-    const round = this.#rounds++;
-    const isTakeover = round % TAKEOVER_PERIOD === TAKEOVER_PERIOD - 1;
-    const takeover = isTakeover ? drawTakeoverSchedule(limits, random) : [];
-    return takeover.length > 0 ? takeover : drawSchedule(limits, round, random);
+    return mutated.length > 0 ? mutated : drawSchedule(limits, this.#rounds++, random);
   }
 }

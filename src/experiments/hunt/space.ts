@@ -8,7 +8,7 @@ import type { Workload } from '../../contracts/workload.ts';
 import { defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
-import type { KnownViolationEntry } from '../../results/expectations.ts';
+import { coversWorkload, type KnownViolationEntry } from '../../results/expectations.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 import { addCustomNemeses } from '../run/custom-nemesis.ts';
 import { documentedAnomalies } from '../run/documented-anomalies.ts';
@@ -41,6 +41,8 @@ export interface HuntChoices {
   readonly options: ReplayOptions;
   readonly defect: string | undefined;
   readonly nemesis: string | undefined;
+  /** Limits the workloads from which the trials draw their mixes. */
+  readonly workloads?: readonly string[] | undefined;
   /** Whether to start a container that finds the faults which the engine lacks. */
   readonly probesEngine?: boolean;
 }
@@ -91,7 +93,13 @@ export async function resolveSearchSpace(
   warn?: (text: string) => void,
 ): Promise<SearchSpace> {
   const { options, defect, nemesis } = choices;
-  const flags = { ...DEFAULT_RUN_FLAGS, ...options, ...(defect !== undefined && { defect }) };
+  const [first] = choices.workloads ?? [];
+  const flags = {
+    ...DEFAULT_RUN_FLAGS,
+    ...(first && { workload: first }),
+    ...options,
+    ...(defect !== undefined && { defect }),
+  };
   const named = listWorkloadNames(flags);
   const resolve = async (change: ReplayOptions): Promise<RunConfig> => {
     if (named.length < 2) return readRunConfig({ ...flags, ...change });
@@ -125,9 +133,9 @@ export async function resolveSearchSpace(
   });
   const size = base.clusterKind.startsNodes ? { nodes: String(clusters[0]?.nodes) } : {};
   // A Maelstrom program implements one workload.
-  const isWorkloadOpen = (options.workload ?? options.bin) === undefined;
+  const isWorkloadOpen = first !== undefined || (options.workload ?? options.bin) === undefined;
   const listed = named.length < 2 ? [] : named.map((name) => findNamedWorkload(name)?.name ?? name);
-  const names = isWorkloadOpen ? workloads.keys() : listed;
+  const names = isWorkloadOpen ? (choices.workloads ?? workloads.keys()) : listed;
   const found = await listWorkloadChoices(base, names, { ...choices, known }, (change) =>
     resolve({ ...size, ...change }),
   );
@@ -207,7 +215,7 @@ async function listWorkloadChoices(
       if (isUnclassified && workload !== base.workload.name) continue;
       // Each trial learns the weaknesses of such a stack from its servers.
       const hasDocumentedAnomalies = weaknesses.length > 0 || readsSettingsAfterStart(config);
-      const own = known.filter((one) => one.workload === config.workload.name);
+      const own = known.filter((one) => coversWorkload(one, config.workload.name));
       const excuses = [...weaknesses, ...own.filter((one) => one.target === config.target.name)];
       const excusingFaults = excuses.flatMap(({ faults = [] }) => faults);
       all.push({ config, hasDocumentedAnomalies, excusingFaults, canShare: canShareRun(config) });

@@ -100,6 +100,21 @@ export function describeHuntPlan(
   ].join('\n');
 }
 
+export function describeTrialLine(ended: EndedTrial): string {
+  const { number, trial, result, elapsedNs } = ended;
+  const injected = countInjectedFaults(result.record?.faults ?? []);
+  const faults = describeInjectedFaults([{ faults: injected }]);
+  const outcome =
+    result.exit === EXIT.pass
+      ? `pass${hasExcusedViolations(result) ? ' with excused violations' : ''}`
+      : (result.finding ?? `${exitCodeName(result.exit)}: ${result.why ?? ''}`);
+  const rounds = listRounds(trial, result.record)
+    .filter(({ span }) => span !== undefined)
+    .map(({ scenario }) => scenario ?? 'dense');
+  const time = formatSeconds(elapsedNs).padStart(6);
+  return `${time}  trial ${number}  ${[listDistinct(rounds, ' + '), describeTrialLoad(trial), faults].filter(Boolean).join(', ')}: ${outcome}`;
+}
+
 /** Sends one line for each trial. On a terminal, the totals stay below these lines. */
 export class HuntProgressView implements HuntObserver, Disposable {
   readonly #control: ExperimentControl;
@@ -115,21 +130,8 @@ export class HuntProgressView implements HuntObserver, Disposable {
   }
 
   trialEnded(ended: EndedTrial, totals: TrialCounts): void {
-    const { number, trial, result, elapsedNs } = ended;
-    const injected = countInjectedFaults(result.record?.faults ?? []);
-    const faults = describeInjectedFaults([{ faults: injected }]);
-    const outcome =
-      result.exit === EXIT.pass
-        ? `pass${hasExcusedViolations(result) ? ' with excused violations' : ''}`
-        : (result.finding ?? `${exitCodeName(result.exit)}: ${result.why ?? ''}`);
-    const rounds = listRounds(trial, result.record)
-      .filter(({ span }) => span !== undefined)
-      .map(({ scenario }) => scenario ?? 'dense');
     this.#totals = describeTrialCounts(totals);
-    const time = formatSeconds(elapsedNs).padStart(6);
-    this.print(
-      `${time}  trial ${number}  ${[listDistinct(rounds, ' + '), describeTrialLoad(trial), faults].filter(Boolean).join(', ')}: ${outcome}`,
-    );
+    this.print(describeTrialLine(ended));
   }
 
   print(line: string): void {

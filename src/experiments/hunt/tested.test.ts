@@ -83,7 +83,7 @@ test('the operations of a store do not count towards the goal of a scenario', ()
 test('a node has missed writes only if another node is absent when it returns', () => {
   const first = cut(9, { otherWrites: 3, startedNs: 1, healedNs: 5 });
   const second = (victims: string[], healedNs: number) =>
-    cut(9, { victims, startedNs: 4, healedNs } as Partial<InjectedFault>);
+    cut(9, { victims, startedNs: 4, healedNs });
   expect(hasReached('missed-writes', first, second(['n2'], 9))).toBe(true);
   expect(hasReached('missed-writes', first, second(['n2'], 5))).toBe(false);
   expect(hasReached('missed-writes', first, second(['n1'], 9))).toBe(false);

@@ -7,11 +7,17 @@ import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { listRunDirectories, type LoadedRunDirectory } from '../../report/index.ts';
 import type { RunJson } from '../../report/json.ts';
 import { writeJson } from '../../results/atomic-file.ts';
-import { type NamedFailure, nameFailures, readOptionalRunRecord } from '../outcome/failure-name.ts';
+import type { GivenOptions } from '../../lib/options/values.ts';
+import {
+  type FailureKind,
+  type NamedFailure,
+  nameFailures,
+  readOptionalRunRecord,
+} from '../outcome/failure-name.ts';
 import type { RunOutcome } from '../outcome/outcome.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
-import { type ChildRunResult, describeFirstError, runInChildProcess } from '../run/child-run.ts';
+import { explainFirstError, runInChildProcess } from '../run/child-run.ts';
 import { alignForConvergence } from '../run/convergence-flags.ts';
 import { listWorkloadNames } from '../run/options.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
@@ -90,31 +96,56 @@ export async function runTrial(
   context: {
     readonly directory: string;
     readonly defect: string | undefined;
-    readonly needsFinalReads?: boolean;
+    /** See `ScheduleFileRun.kind`. */
+    readonly kind?: FailureKind | undefined;
   },
   signal: AbortSignal,
   runChild: typeof runInChildProcess<RunJson> = runInChildProcess,
 ): Promise<TrialResult> {
-  const { directory, defect, needsFinalReads = false } = context;
+  const { directory, defect, kind } = context;
   const file = path.join(directory, 'trial.json');
   await mkdir(directory, { recursive: true });
   await writeJson(file, toReplayFile(trial));
-  const honorsPromise = trial.options.allowDocumented === true;
-  const expectsViolations = honorsPromise || trial.options.expect !== undefined;
-  // A run stops only at a violation that nothing may excuse. With one workload, it refuses --expect.
-  const canStop = trial.options.expect === undefined || listWorkloadNames(trial.options).length > 1;
-  const options = {
+  const flags = {
     schedule: file,
     resultsDir: directory,
     suite: 'hunt',
     html: false,
-    budget: TRIAL_CHECKER_BUDGET,
-    stopOnViolation: canStop && !needsFinalReads,
     ...(defect !== undefined && { defect }),
+  };
+  return runScheduleFile({ options: trial.options, flags, kind }, signal, runChild);
+}
+
+export interface ScheduleFileRun {
+  /** The options in the file. */
+  readonly options: ReplayOptions;
+  /** The flags of `gong run`, which name the file. */
+  readonly flags: GivenOptions;
+  /** The kind of finding that the run must tell from others, if it repeats one. */
+  readonly kind?: FailureKind | undefined;
+}
+
+/** Runs a replay file in a child process. */
+export async function runScheduleFile(
+  { options: own, flags, kind }: ScheduleFileRun,
+  signal: AbortSignal,
+  runChild: typeof runInChildProcess<RunJson> = runInChildProcess,
+): Promise<TrialResult> {
+  const honorsPromise = own.allowDocumented === true;
+  const expectsViolations = honorsPromise || own.expect !== undefined;
+  // A run stops only at a violation that nothing may excuse. With one workload, it refuses --expect.
+  const canStop = own.expect === undefined || listWorkloadNames(own).length > 1;
+  // Only the final reads tell these two kinds apart.
+  const needsFinalReads = kind === 'stale-read' || kind === 'lost-write';
+  const options = {
+    budget: own.budget ?? TRIAL_CHECKER_BUDGET,
+    stopOnViolation: canStop && !needsFinalReads,
+    ...flags,
   };
   const run = await runChild('run', options, signal);
   // A killed run prints no result, but may have saved a violation.
-  const [saved] = run.exit === null ? await listRunDirectories(directory) : [];
+  const isOwn = run.exit === null && flags.schedule?.startsWith(`${flags.resultsDir}${path.sep}`);
+  const [saved] = isOwn ? await listRunDirectories(flags.resultsDir ?? '') : [];
   const record = await readOptionalRunRecord(run.result?.directory ?? saved);
   const { seconds } = run;
   const recorded = toKnownExitCode(run.exit);
@@ -122,7 +153,14 @@ export async function runTrial(
     // Without a run directory, an exit code is no verdict.
     const isVerdict = ['passed', 'failed'].includes(classifyRunExit(recorded));
     const exit = isVerdict ? EXIT.bug : recorded;
-    return { exit, finding: undefined, why: describeMistake(run), record, workloads: [], seconds };
+    return {
+      exit,
+      finding: undefined,
+      why: explainFirstError(run),
+      record,
+      workloads: [],
+      seconds,
+    };
   }
   const summarized = await summarizeRun(record, { honorsPromise, exit: recorded });
   const summary = { ...summarized, exit: uncoverStall(summarized.exit, record) };
@@ -132,7 +170,7 @@ export async function runTrial(
   // The verdict explains a violation best, unless its first one may be an expected one.
   const failed = record.workloads?.find(({ name }) => name === failures[0]?.workload) ?? record;
   const explanation = expectsViolations ? undefined : failed.verdict?.failures[0]?.sentence;
-  const mistake = summary.exit === EXIT.usage ? describeMistake(run) : undefined;
+  const mistake = summary.exit === EXIT.usage ? explainFirstError(run) : undefined;
   const why = mistake ?? explanation ?? sentence ?? summary.why ?? undefined;
   const hasFailedToStart = run.errors.length > 0 && record.statistics === undefined;
   const { exit, excused } = summary;
@@ -143,10 +181,4 @@ export async function runTrial(
     }) ?? [Promise.resolve({ name: workload, exit, record })],
   );
   return { exit, finding, failures, why, excused, hasFailedToStart, record, workloads, seconds };
-}
-
-/** The user never sees the output of a trial, so its error must include the cause. */
-function describeMistake(run: ChildRunResult): string | undefined {
-  const [cause] = run.errors[0]?.why.split('\n') ?? [];
-  return cause === undefined ? undefined : `${describeFirstError(run)}: ${cause}`;
 }

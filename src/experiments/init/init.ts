@@ -43,13 +43,15 @@ export async function runInitCommand(
     sendNote(control, '\nnothing was written\n');
     return { exit: EXIT.interrupted };
   }
-  const { suite, targetText } = setup;
+  const { targetText } = setup;
+  const buildCommand = setup.start === undefined ? undefined : guessBuildCommand(setup.start);
+  const suite = { ...setup.suite, build: buildCommand };
   const workflow = ci && CI_WORKFLOW_TEMPLATES[ci];
   const sizing = {
     budgetMinutes: computeBudgetMinutes(suite),
     usesNamespaces: STARTABLE_CLUSTERS.get(flags.cluster ?? '')?.namespaces !== undefined,
     usesDocker: needsDocker(flags),
-    buildCommand: setup.start === undefined ? undefined : guessBuildCommand(setup.start),
+    buildCommand,
     programs: setup.programs,
   };
   // A new gong.config.ts would take precedence over a configuration in any other format.
@@ -62,7 +64,7 @@ export async function runInitCommand(
   for (const file of files) sendText(control, `${writeIfAbsent(file.path, file.text)}\n`);
   if (existing !== undefined) sendText(control, formatExistingConfigWarning(existing, suite));
   if (workflow?.note !== undefined) sendText(control, `${workflow.note}\n`);
-  const build = { isNeeded: setup.start !== undefined, command: sizing.buildCommand };
+  const build = { isNeeded: setup.start !== undefined, command: buildCommand };
   const needs = workflow && [
     ...listWorkflowNeeds(workflow.path, build),
     ...workflow.listRunnerNeeds(sizing),
@@ -95,8 +97,9 @@ export async function runInitCommand(
 }
 
 function formatExistingConfigWarning(file: string, initial: StarterSuiteOptions): string {
-  const { target, name, options, workloads, nemeses } = initial;
-  const suite = JSON.stringify({ targets: [{ target, name, options }], workloads, nemeses });
+  const { target, name, options, workloads, nemeses, build } = initial;
+  const targets = [{ target, name, options }];
+  const suite = JSON.stringify({ targets, workloads, nemeses, hunt: true, build });
   return (
     `kept ${file} (already exists)\nwarning: no suite was added. To test this store, add a ` +
     `suite like this to ${file}:\n  ${suite}\n`

@@ -6,6 +6,7 @@ import {
   buildStarterSuite,
   DEFAULT_STORE_ADDRESS,
   DRAWN_FAULTS_HINT,
+  guessSurvivedFaults,
   type PlacementFlags,
   resolvePlacement,
 } from './suite.ts';
@@ -94,6 +95,9 @@ export async function setUpNewTarget(
     start,
     nodes: placement.nodes,
     servers,
+    // The nodes of a service keep no data, and a running store gets only the faults that a suite names.
+    survives:
+      placement.nodes > 0 && servers.length === 0 ? guessSurvivedFaults(placement) : undefined,
   };
   const place =
     flags.compose === undefined ? `at ${address}` : `in ${[flags.compose].flat().join(', ')}`;
@@ -101,7 +105,7 @@ export async function setUpNewTarget(
   if (placement.lacksLinks === true && placement.nodes > 1 && servers.length === 0)
     sendText(control, SHARED_DATABASE_NOTE);
   return {
-    suite: buildStarterSuite(placement, isEtcdStore, servers.length > 0),
+    suite: buildStarterSuite(placement, isEtcdStore),
     targetText: isEtcdStore ? undefined : generateTargetFile(store),
     start,
     programs: servers.map(({ target }) => target),
@@ -139,7 +143,7 @@ export async function setUpExistingTarget(target: string, flags: InitFlags): Pro
     suite: {
       target,
       name: config.target.name,
-      workloads: [workload ?? config.workload.name],
+      ...(workload !== undefined && { workloads: [workload] }),
       options,
       hint: DRAWN_FAULTS_HINT,
     },

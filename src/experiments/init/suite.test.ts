@@ -1,22 +1,24 @@
 import { expect, test } from 'vitest';
-import { buildStarterSuite, DEFAULT_STORE_ADDRESS, resolvePlacement } from './suite.ts';
+import {
+  buildStarterSuite,
+  DEFAULT_STORE_ADDRESS,
+  guessSurvivedFaults,
+  resolvePlacement,
+} from './suite.ts';
 
-test('the suite of a cluster has partitions and kills', async () => {
-  const flags = { nodes: '3', cluster: 'netns', start: 'db {host} {port}' };
-  expect(
-    buildStarterSuite(await resolvePlacement(flags, DEFAULT_STORE_ADDRESS), false),
-  ).toMatchObject({
-    options: { nodes: 3, cluster: 'netns' },
-    nemeses: ['none', 'partition', 'kill', 'partition,kill,pause'],
-  });
+test.each([
+  [{ nodes: '3', cluster: 'netns', start: 'db {host} {port}' }, ['partition', 'kill', 'pause']],
+  [{ nodes: '3', start: 'app {port}' }, ['kill', 'pause']],
+  [{ start: 'app {port}' }, ['pause']],
+])('with %j, the target survives %j, and the suite names no faults', async (flags, survives) => {
+  const placement = await resolvePlacement(flags, DEFAULT_STORE_ADDRESS);
+  expect(guessSurvivedFaults(placement)).toEqual(survives);
+  expect(buildStarterSuite(placement, false).nemeses).toBeUndefined();
 });
 
-test('the suite of instances without links has no partitions', async () => {
-  const placement = await resolvePlacement(
-    { nodes: '3', start: 'app {port}' },
-    DEFAULT_STORE_ADDRESS,
-  );
-  expect(buildStarterSuite(placement, false).nemeses).toEqual(['none', 'kill', 'kill,pause']);
+test('the suite of a running store has no faults', async () => {
+  const placement = await resolvePlacement({}, DEFAULT_STORE_ADDRESS);
+  expect(buildStarterSuite(placement, false).nemeses).toEqual(['none']);
 });
 
 test.each([

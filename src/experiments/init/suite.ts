@@ -106,31 +106,21 @@ function placeStartedNodes(
 }
 
 export function buildStarterSuite(
-  { options, nodes, lacksLinks }: Placement,
+  { options, nodes }: Placement,
   isEtcd: boolean,
-  isService = false,
 ): StarterSuiteOptions {
   const store = isEtcd
     ? ({ target: 'etcd', name: 'etcd', workloads: ['register', 'append', 'lock'] } as const)
-    : ({
-        target: `./${TARGET_MODULE_FILE_NAME}`,
-        name: 'store',
-        workloads: ['rw-register'],
-      } as const);
-  if (isService) return { ...store, options, hint: DRAWN_FAULTS_HINT };
-  if (nodes === 0) {
-    const hint =
-      "Without endpoints, Gong starts the nodes, which then support 'kill' and 'partition'.";
-    return { ...store, options, nemeses: ['none'], hint };
-  }
-  if (nodes === 1) {
-    const hint = "Add 'kill' if the store must survive crashes.";
-    return { ...store, options, nemeses: ['none', 'pause'], hint };
-  }
-  const kinds = [
-    ...(nodes >= PARTITION_NODES_MIN && lacksLinks !== true ? ['partition'] : []),
-    'kill',
-  ];
-  const hint = "Remove 'kill' if the store keeps its data only in memory.";
-  return { ...store, options, nemeses: ['none', ...kinds, [...kinds, 'pause'].join(',')], hint };
+    : { target: `./${TARGET_MODULE_FILE_NAME}`, name: 'store' };
+  if (nodes > 0) return { ...store, options, hint: DRAWN_FAULTS_HINT };
+  const hint =
+    "Without endpoints, Gong starts the nodes, which then support 'kill' and 'partition'.";
+  return { ...store, options, nemeses: ['none'], hint };
+}
+
+/** Returns the `survives` of a generated target file. A single node may keep its data only in memory. */
+export function guessSurvivedFaults({ nodes, lacksLinks }: Placement): readonly string[] {
+  if (nodes <= 1) return ['pause'];
+  const hasPartitions = nodes >= PARTITION_NODES_MIN && lacksLinks !== true;
+  return [...(hasPartitions ? ['partition'] : []), 'kill', 'pause'];
 }

@@ -3,10 +3,6 @@ import { toStringLiteral } from './config-file.ts';
 import type { StarterServer } from './servers.ts';
 import { generateLaunchCode } from '../../targets/start-command.ts';
 
-const SURVIVES_COMMENT = `  // If the store syncs each write before it responds, let gong hunt test that too:
-  // survives: ['partition', 'kill', 'pause', 'power', 'disk'],
-`;
-
 export interface TargetFileInputs {
   readonly read: RequestTemplate;
   readonly write: RequestTemplate;
@@ -17,13 +13,14 @@ export interface TargetFileInputs {
   /** The number of nodes that `start` starts. Default 1. */
   readonly nodes?: number | undefined;
   readonly servers?: readonly StarterServer[];
+  readonly survives?: readonly string[] | undefined;
 }
 
 const inAddress = (expression: string): string => `encodeURIComponent(${expression})`;
 
 /** Generates a target file. The code is meant to be read and edited by the user. */
 export function generateTargetFile(inputs: TargetFileInputs): string {
-  const { read, write, status, start, nodes = 1, servers = [] } = inputs;
+  const { read, write, status, start, nodes = 1, servers = [], survives } = inputs;
   const isInPath = write.path.includes('{value}');
   const body = write.rest ?? (isInPath ? undefined : '{value}');
   const isJson = body !== undefined && /^[[{]/.test(body) && body !== '{value}';
@@ -66,7 +63,7 @@ ${writeRequest.map((line) => `          ${line},`).join('\n')}
       close: () => http.close(),
     };
   },
-${start === undefined ? '' : `\n  nodes: ${nodes},\n${generateNodeCode(start, servers)}`}};
+${survives === undefined ? '' : generateSurvivesCode(survives)}${start === undefined ? '' : `\n  nodes: ${nodes},\n${generateNodeCode(start, servers)}`}};
 
 /** An error response does not prove that the operation failed, so its outcome is unknown. */
 function unclear(status: number): Answer {
@@ -75,9 +72,20 @@ function unclear(status: number): Answer {
 `;
 }
 
+function generateSurvivesCode(survives: readonly string[]): string {
+  const kill = survives.includes('kill')
+    ? "Remove 'kill' if the store keeps its data only in memory."
+    : "Add 'kill' if the store must survive crashes.";
+  return `
+  // The faults of hunts and nightly runs. ${kill}
+  // Add 'power' and 'disk' if the store syncs each write before it responds.
+  survives: [${survives.map(toStringLiteral).join(', ')}],
+`;
+}
+
 function generateNodeCode(start: string, servers: readonly StarterServer[]): string {
   const launch = generateLaunchCode(start, new Map(servers.map((one) => [one.role, one.variable])));
-  if (servers.length === 0) return `${SURVIVES_COMMENT}${launch}`;
+  if (servers.length === 0) return launch;
   const entries = servers.map(({ role, target, init }) => {
     const script = init === undefined ? '' : `, init: '${init}'`;
     return `    ${role}: { target: ${toStringLiteral(target)}${script} },\n`;

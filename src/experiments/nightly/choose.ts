@@ -22,6 +22,8 @@ export function chooseNextRun(
     readonly night: string;
     readonly versionOf: (cell: Combination) => string;
     readonly fresh: string;
+    /** Whether the finding of a run has a replay, which takes the place of its seed. */
+    readonly hasReplay?: (run: LoggedRun) => boolean;
   },
 ): NextRunSelection | undefined {
   const searches = past.filter(({ purpose }) => purpose === 'search');
@@ -33,7 +35,7 @@ export function chooseNextRun(
     const cell = known.get(run.cell);
     // Each finding is retried only once per nightly run.
     const isSeen = run.finding !== undefined && tonight.has(run.finding);
-    if (cell === undefined || run.night === now.night || isSeen) continue;
+    if (cell === undefined || run.night === now.night || isSeen || now.hasReplay?.(run)) continue;
     return { cell, seed: run.seed, why: 'failed before' };
   }
   const last = new Map(searches.map((run) => [run.cell, run]));

@@ -1,6 +1,5 @@
 import type { RunOptions, SuiteConfig, SuiteTarget } from './config/config.ts';
 import type { SimFlags } from '../sim/flags.ts';
-import type { DrawableFault } from '../hunt/schedules.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
 import { namesUserNodes } from '../run/cluster-kinds/index.ts';
 
@@ -15,8 +14,12 @@ export interface Combination {
   readonly simulated?: SimulatedRunsAndSeeds;
   /** The planted bugs that can have an effect on this combination. */
   readonly plantedBugs?: readonly string[];
-  /** The faults that the search may draw; undefined if the suite determines the faults. */
-  readonly drawableFaults?: readonly DrawableFault[];
+  /** Present if the jobs of the combination are hunts. */
+  readonly hunt?: {
+    /** Undefined if the hunts may use every workload. */
+    readonly workloads: readonly string[] | undefined;
+    readonly jobs: number | undefined;
+  };
 }
 
 export type CombinationOptions = GivenOptions & Partial<SimFlags>;
@@ -98,6 +101,11 @@ export function stringifyOptions(options: RunOptions = {}): CombinationOptions {
   );
 }
 
+/** Names the target and the settings of a combination. Its findings belong to this scope. */
+export function nameScope({ target, options }: Combination): string {
+  return [target, ...(options.set ?? [])].join(' ');
+}
+
 /** A suite's options for generated faults do not apply to its combinations without faults. */
 export function withNemesis(options: CombinationOptions, nemesis: string): CombinationOptions {
   const { faultsAtOnce: _count, faultDuration: _duration, ...others } = options;
@@ -105,15 +113,20 @@ export function withNemesis(options: CombinationOptions, nemesis: string): Combi
 }
 
 /**
- * Returns the combinations of one shard; each belongs to exactly one shard. They are grouped by
+ * Returns the combinations of one shard; every shard has the hunts. The others are grouped by
  * fault and dealt round-robin, so that no shard gets a single fault for all workloads.
  */
 export function selectShard(
   combinations: readonly Combination[],
   { index, count }: { readonly index: number; readonly count: number },
 ): readonly Combination[] {
-  const byFaults = Map.groupBy(combinations, ({ options }) => options['nemesis']);
+  const byFaults = Map.groupBy(
+    combinations.filter(({ hunt }) => hunt === undefined),
+    ({ options }) => options['nemesis'],
+  );
   const dealt = [...byFaults.values()].flat();
   const own = new Set(dealt.filter((_, i) => i % count === index - 1));
-  return combinations.filter((combination) => own.has(combination));
+  return combinations.filter(
+    (combination) => own.has(combination) || combination.hunt !== undefined,
+  );
 }

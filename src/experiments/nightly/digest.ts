@@ -4,7 +4,10 @@ import { plural } from '../../lib/text.ts';
 import { exitCodeName } from '../../report/index.ts';
 import { sanitizeLine, truncate } from '../../report/markdown.ts';
 import type { NightlyResult } from './result.ts';
-import { describeSelfTests } from './text.ts';
+import { toneOfExit } from '../../report/text/exit.ts';
+import { formatCommit } from './commit.ts';
+import { titleFinding } from './finding-text.ts';
+import { describeFindingCount, describeSelfTests } from './text.ts';
 
 const WEBHOOK_URL_ENV_VAR = 'GONG_DIGEST_WEBHOOK';
 const WEBHOOK_TIMEOUT_MS = 10_000;
@@ -60,23 +63,26 @@ function describeWebhookError(error: unknown): string {
 
 /** Summarizes a nightly run in at most ten lines. */
 export function formatDigest(result: NightlyResult): string {
-  const { findings, problems, cells, exit, night } = result;
+  const { findings, problems, cells, exit, night, commit, reasons, absentFindings = [] } = result;
   const runs = cells.reduce((sum, cell) => sum + cell.runs, 0);
-  const more = findings.length - LISTED_FINDINGS_MAX;
+  const listed = [
+    ...findings.map((one) =>
+      [titleFinding(one), one.diagnosis?.title ?? [], one.sentence ?? []].flat().join(': '),
+    ),
+    ...absentFindings.flatMap(({ name, state }) => (state === 'fixed' ? `Fixed: ${name}` : [])),
+    ...reasons.flatMap((one) =>
+      toneOfExit(one.exit) === 'doubt' ? `Could not test: ${one.text}` : [],
+    ),
+  ];
+  const more = listed.length - LISTED_FINDINGS_MAX;
   const link = ciJobUrl();
   return [
-    `Gong: ${findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding')} in ` +
-      quoteForChat(night),
-    `${plural(runs, 'run')}; exit ${exit}, ${exitCodeName(exit)}`,
-    describeSelfTests(result),
-    ...findings
-      .slice(0, LISTED_FINDINGS_MAX)
-      .map(
-        ({ name, diagnosis, sentence }) =>
-          `- ${quoteForChat([name, diagnosis?.title ?? [], sentence ?? []].flat().join(': '))}`,
-      ),
+    `Gong: ${describeFindingCount(result)} in ${quoteForChat(night)}`,
+    ...listed.slice(0, LISTED_FINDINGS_MAX).map((text) => `- ${quoteForChat(text)}`),
     ...(more > 0 ? [`- and ${more} more`] : []),
     ...(problems.length > 0 ? [`${plural(problems.length, 'problem')}: see the summary`] : []),
+    `${plural(runs, 'run')}; exit ${exit}, ${exitCodeName(exit)}${commit ? `; commit ${formatCommit(commit)}` : ''}`,
+    describeSelfTests(result),
     ...(link === undefined ? [] : [link]),
   ].join('\n');
 }

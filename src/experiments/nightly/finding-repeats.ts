@@ -10,7 +10,7 @@ import {
   toSchedule,
 } from '../../harness/faults/schedule-file.ts';
 import type { Combination } from './combinations.ts';
-import { isViolationOrCrashExit, type LoggedRun } from './log.ts';
+import { isViolationOrCrashExit, type LoggedRun, type ReplayContent } from './log.ts';
 import {
   chooseBestReproduction,
   chooseNextReproduction,
@@ -29,7 +29,7 @@ import { listDecidingRuns } from './findings.ts';
 import type { ReproductionCommand } from './result.ts';
 import { assessRun } from './run-facts.ts';
 import type { NightlyRunJob } from './job.ts';
-import { replaceFaults } from '../../lib/options/values.ts';
+import { listOptionsIn, pickOptions, replaceFaults } from '../../lib/options/values.ts';
 import { formatCommand } from '../../lib/options/command-line.ts';
 import { alignForConvergence } from '../run/convergence-flags.ts';
 import { findMaelstromWorkload } from '../run/maelstrom-flags.ts';
@@ -49,6 +49,7 @@ interface FailedRun extends FailedRunFaults {
   readonly wanted: FailureKind | undefined;
   readonly injected: readonly InjectedFault[];
   readonly plan: readonly PlannedFault[] | undefined;
+  readonly terms: ReplayContent['terms'];
   /** Infinite if the finding has no violating operation. */
   readonly firstViolationNs: number;
 }
@@ -104,6 +105,33 @@ export class ReproductionPlanner {
     return { command, how: describeAttempt(best, failed.all), ...countRepeats(repeats, best) };
   }
 
+  /** Returns the best reproduction as the contents of a replay file, if the run still exists. */
+  async describeReplay(
+    finding: string,
+  ): Promise<(ReplayContent & { readonly cell: Combination }) | undefined> {
+    const failed = await this.#loadFailedRun(finding);
+    if (failed === undefined) return undefined;
+    const repeats = this.#listRepeats(failed);
+    const best = chooseBestReproduction(failed, repeats);
+    const { options, content = { schema: 1, faults: [] } } = await this.#writeSchedule(
+      failed,
+      best,
+    );
+    const { cell, terms, wanted: kind } = failed;
+    const own = pickOptions(
+      { ...options, ...(best.length === 0 && shortenDuration(failed)) },
+      listOptionsIn('replay'),
+    );
+    return {
+      ...content,
+      kind,
+      cell,
+      options: own,
+      terms,
+      reproduction: countRepeats(repeats, best),
+    };
+  }
+
   #listRepeats(failed: FailedRun): readonly Repeat[] {
     return this.#options
       .runs()
@@ -116,8 +144,12 @@ export class ReproductionPlanner {
     if (known !== undefined) return known;
     const runs = listDecidingRuns(this.#options.runs());
     // A CI cache may have restored the log without the run directories.
-    const run = runs.find((one) => one.finding === finding && existsSync(one.directory ?? ''));
-    const cell = this.#options.combinations.find(({ id }) => id === run?.cell);
+    // A hunt shrinks its own findings, and a replay has been shrunk.
+    const cells = this.#options.combinations.filter(({ hunt }) => hunt === undefined);
+    const run = runs
+      .filter((one) => one.replayed === undefined && cells.some(({ id }) => id === one.cell))
+      .find((one) => one.finding === finding && existsSync(one.directory ?? ''));
+    const cell = cells.find(({ id }) => id === run?.cell);
     const record = await readOptionalRunRecord(run?.directory);
     if (run === undefined || cell === undefined || record === undefined) return undefined;
     const { faults, verdict } = buildReportJson(record, []);
@@ -136,7 +168,8 @@ export class ReproductionPlanner {
     // The finding of a repeat may be a crash that came with a violation.
     const wanted = kindToReproduce(failures.filter(({ exit }) => exit === run.exit));
     const [plan, firstViolationNs] = [record.manifest?.plan, Math.min(...times)];
-    const failed = { run, cell, wanted, injected, plan, all, active, firstViolationNs };
+    const terms = record.manifest?.terms;
+    const failed = { run, cell, wanted, injected, plan, terms, all, active, firstViolationNs };
     this.#failed.set(finding, failed);
     return failed;
   }
@@ -162,7 +195,7 @@ export class ReproductionPlanner {
     const isShort = (parseDuration(duration) ?? 0) > (parseDuration(seeded.duration ?? '') ?? NaN);
     const { allowsLag } = needsOf(findMaelstromWorkload(String(seeded.workload)) ?? {});
     const longer = isShort && !allowsLag && { duration };
-    return { options: replaceFaults({ ...seeded, ...longer }, file), schedule };
+    return { options: replaceFaults({ ...seeded, ...longer }, file), schedule, content };
   }
 }
 

@@ -8,10 +8,18 @@ export interface FailedRunGroup {
   readonly runs: readonly LoggedRun[];
 }
 
-/** Returns the searches, and each repeat with another finding as a run of that finding. */
+/** Returns the searches, the replays that recurred, and each repeat with another finding as a run of that finding. */
 export function listDecidingRuns(runs: readonly LoggedRun[]): readonly LoggedRun[] {
   return runs.flatMap(({ otherFinding, ...run }) =>
-    run.purpose === 'search' || otherFinding !== undefined ? [{ ...run, ...otherFinding }] : [],
+    run.purpose === 'search' || run.replayed === 'recurred' || otherFinding !== undefined
+      ? [
+          {
+            ...run,
+            ...otherFinding,
+            ...(otherFinding && run.purpose === 'replay' && { purpose: 'repeat' as const }),
+          },
+        ]
+      : [],
   );
 }
 

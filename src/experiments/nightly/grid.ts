@@ -7,6 +7,7 @@ import {
   linkToRun,
   type ResultGrid,
 } from '../../report/html/result-grid.ts';
+import { HUNT_PAGE_FILE } from '../hunt/stored.ts';
 import { PAGE_FILE } from './find-nightly-runs.ts';
 import type { LoggedRun, NightlyLog } from './log.ts';
 import { decideNightlyOutcome } from './outcome.ts';
@@ -56,7 +57,7 @@ export function buildNightlyGrid(
     .filter(({ runs }) => runs.some(({ cell }) => names.has(cell)))
     .slice(0, GRID_COLUMNS_MAX - 1);
   const linkToRunPage = (directory: string | undefined): string | undefined =>
-    linkToRun(folder, directory, ['report.html', 'trace.txt']);
+    linkToRun(folder, directory, ['report.html', 'trace.txt', HUNT_PAGE_FILE]);
   const columns = shown.map(({ night, runs }) => {
     const { reasons } = decideNightlyOutcome(runs, []);
     const page = linkToNight(folder, night);

@@ -1,8 +1,15 @@
 import { reproductionRate } from '../hunt/shrink.ts';
+import { joinHuntCoverage } from './hunt-coverage.ts';
 import { chooseDiagnosis } from './findings.ts';
 import type { PlantedBugDetectionCounts } from './detection-rate.ts';
 import { decideOutcome, type FailureReason, makeInfraFailureReason } from '../outcome/outcome.ts';
-import { listTestedPrograms, type NightlyFinding, type MergeableNightlyResult } from './result.ts';
+import {
+  listTestedPrograms,
+  type NightlyFinding,
+  type MergeableNightlyResult,
+  sortNewFirst,
+  withWorstExitCode,
+} from './result.ts';
 import { defined } from '../../lib/assert.ts';
 import type { Shard } from '../sweep/matrix.ts';
 
@@ -25,7 +32,29 @@ export function joinShards(
     [],
     [...shards.flatMap(attributeReasonsToShard), ...missing.map(makeInfraFailureReason)],
   );
-  const cells = new Map(shards.flatMap((each) => each.cells).map((cell) => [cell.cell, cell]));
+  // Every shard has the hunts.
+  const cells = new Map(
+    Array.from(
+      Map.groupBy(
+        shards.flatMap((each) => each.cells),
+        ({ cell }) => cell,
+      ),
+      ([cell, own]) => {
+        const runs = own.reduce((sum, one) => sum + one.runs, 0);
+        const lastAt =
+          own
+            .flatMap((one) => one.lastAt ?? [])
+            .toSorted()
+            .at(-1) ?? null;
+        const joined = { cell, runs, exit: null, why: null, lastAt };
+        return [
+          cell,
+          (own.length === 1 ? own[0] : undefined) ??
+            withWorstExitCode(joined, { exit, reasons, excused: [] }),
+        ];
+      },
+    ),
+  );
   const names = [...new Set([...combinations, ...cells.keys()])];
   const findings = joinFindings(shards.flatMap((each) => each.findings));
   const blind = shards.flatMap((each) =>
@@ -56,6 +85,11 @@ export function joinShards(
     problems: [...missing, ...new Set(shards.flatMap(({ problems }) => problems))],
     shard: { index: 1, count: 1 },
     programs: listTestedPrograms(shards.flatMap(({ programs = [] }) => programs)),
+    commit: shards.find(({ commit }) => commit !== undefined)?.commit,
+    absentFindings: shards
+      .flatMap(({ absentFindings = [] }) => absentFindings)
+      .filter(({ name }) => !findings.some((one) => one.name === name)),
+    hunts: joinHuntCoverage(shards.flatMap(({ hunts = [] }) => hunts)),
     combinations: names,
     simulated: names.flatMap((id) =>
       shards.flatMap(({ simulated }) => simulated.filter(({ cell }) => cell === id)),
@@ -94,14 +128,26 @@ function missingShards(
 
 /** Merges findings by name and keeps the command with the highest reproduction rate. */
 function joinFindings(all: readonly NightlyFinding[]): readonly NightlyFinding[] {
-  return [...Map.groupBy(all, ({ name }) => name)]
+  const joined = [...Map.groupBy(all, ({ name }) => name)]
     .map(([name, alike]): NightlyFinding => {
       const [again = null] = alike
         .flatMap((finding) => finding.again ?? [])
         .toSorted((a, b) => reproductionRate(b) - reproductionRate(a));
       const text = alike.find((finding) => finding.sentence !== null)?.sentence ?? null;
       const runs = alike.flatMap((finding) => finding.runs);
-      return { name, sentence: text, diagnosis: chooseDiagnosis(runs), runs, again };
+      // Shards that share a log see the finding of the first one as recurring.
+      const [life] = sortNewFirst(alike.filter(({ state }) => state !== undefined));
+      const bisection = alike.find((finding) => finding.bisection)?.bisection ?? null;
+      return {
+        ...life,
+        ...(life && { bisection }),
+        name,
+        sentence: text,
+        diagnosis: chooseDiagnosis(runs),
+        runs,
+        again,
+      };
     })
     .toSorted((a, b) => b.runs.length - a.runs.length);
+  return sortNewFirst(joined);
 }

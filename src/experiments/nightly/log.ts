@@ -4,8 +4,15 @@ import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import type { TestedProgram } from '../../results/program.ts';
 import type { RunSites } from '../../results/storage-coverage.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
+import { defined } from '../../lib/assert.ts';
+import { getOrCreate } from '../../lib/get-or-create.ts';
+import type { ReplayOutcome } from '../hunt/replay.ts';
+import type { TrialCounts } from '../hunt/result.ts';
 import type { TrialFault } from '../hunt/schedules.ts';
-import type { FaultSubset } from '../hunt/shrink.ts';
+import type { FaultSubset, ReproductionCounts } from '../hunt/shrink.ts';
+import type { TurnRecord } from '../hunt/turn-record.ts';
+import type { ReplayFile } from '../run/replay-file.ts';
+import type { Commit } from './commit.ts';
 import type { FailureKind, NamedFailure } from '../outcome/failure-name.ts';
 import type { Recurrence } from '../outcome/recurrence.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
@@ -26,16 +33,16 @@ export interface LoggedRun {
   readonly cell: string;
   readonly seed: string;
   /**
-   * `search` looks for bugs, `repeat` tries to reproduce a finding with fewer faults, and `control`
-   * is a self-test with a planted bug.
+   * `search` looks for bugs, `repeat` tries to reproduce a finding with fewer faults, `replay` repeats
+   * the finding of an earlier nightly run, and `control` is a self-test with a planted bug.
    */
-  readonly purpose: 'search' | 'repeat' | 'control';
+  readonly purpose: 'search' | 'repeat' | 'replay' | 'control';
   /** The end time, in ISO 8601 format. */
   readonly at: string;
   readonly seconds: number;
   /** Null if the run reported no exit code. */
   readonly exit: number | null;
-  /** For a repeat: the finding that it tried to reproduce. */
+  /** For a repeat or a replay: the finding that it tried to reproduce. */
   readonly finding?: string;
   /** The most serious kind of violation that `--expect` does not cover. */
   readonly anomaly?: AnomalyKind;
@@ -68,10 +75,8 @@ export interface LoggedRun {
   readonly crash?: string;
   readonly directory?: string;
   readonly program?: TestedProgramWithTarget;
-  /** The faults that the search drew, if the run reached new states or did not pass. */
+  /** In the logs of 0.5.0 and earlier: the faults that the search drew. */
   readonly schedule?: readonly TrialFault[] | undefined;
-  /** The hashes of the cluster states that no earlier run of the target reached. */
-  readonly newStates?: readonly string[];
   /** The number of injected faults of each kind. Absent in simulated runs and in older logs. */
   readonly faults?: Readonly<Record<string, number>>;
   /** The hashes of all cluster states that the run reached. */
@@ -88,8 +93,46 @@ export interface LoggedRun {
   readonly again?: string;
   /** For a run with real processes: a digest of its target that is equal on all shards. */
   readonly build?: { readonly target: string; readonly digest: string };
+  /** For a hunt. Each of its findings has a line of its own, without this field. */
+  readonly hunt?: LoggedHunt;
+  /** For a replay: its result. */
+  readonly replayed?: ReplayOutcome;
+  /** The result of `nameScope`, and the state of the user's repository. Older logs lack both. */
+  readonly scope?: string | undefined;
+  readonly commit?: Commit | undefined;
   /** A hash that changes when the target, its program or its settings change. */
   readonly version: string;
+}
+
+/** The names of everything that a hunt may use. */
+export type HuntSubjects = Readonly<
+  Record<'scenarios' | 'faults' | 'workloads', readonly string[]>
+>;
+
+export interface LoggedHunt {
+  /** Without the passed trials that only look for races. */
+  readonly trials: TrialCounts;
+  readonly turns: TurnRecord | undefined;
+  readonly subjects: HuntSubjects;
+  /** The names of the run directories that the hunt has saved. */
+  readonly kept: readonly string[];
+}
+
+/** The contents of a replay file. */
+export interface ReplayContent extends Pick<ReplayFile, 'options' | 'terms'> {
+  readonly reproduction?: ReproductionCounts | null;
+}
+
+/** The replay of a finding. A later line for the same finding replaces it. */
+export interface LoggedReplay {
+  readonly type: 'replay';
+  readonly night: string;
+  readonly at: string;
+  readonly finding: string;
+  readonly cell: string;
+  /** The result of `digestCombination`. */
+  readonly combination: string;
+  readonly content: ReplayContent;
 }
 
 /** The start or end of a nightly run. A run without an end mark can be resumed. */
@@ -112,7 +155,11 @@ export interface ShardMergeEntry {
   readonly shards: readonly string[];
 }
 
-export type NightlyLogLine = LoggedRun | NightlyStartOrEndEntry | ShardMergeEntry;
+export type NightlyLogLine = LoggedRun | LoggedReplay | NightlyStartOrEndEntry | ShardMergeEntry;
+
+export function isMark(line: NightlyLogLine): line is NightlyStartOrEndEntry {
+  return line.type === 'begin' || line.type === 'end';
+}
 
 /**
  * The append-only log of all nightly runs, with one line per finished run. A line torn by a kill is
@@ -120,14 +167,16 @@ export type NightlyLogLine = LoggedRun | NightlyStartOrEndEntry | ShardMergeEntr
  */
 export class NightlyLog {
   readonly #path: string;
-  #lines: NightlyLogLine[];
+  readonly #lines: NightlyLogLine[] = [];
+  /** The positions of the lines of each nightly run, so that a merge need not visit the others. */
+  readonly #positions = new Map<string, number[]>();
   #isTorn: boolean;
 
   constructor(path: string) {
     this.#path = path;
     const text = existsSync(path) ? readFileSync(path, 'utf8') : '';
     this.#isTorn = text !== '' && !text.endsWith('\n');
-    this.#lines = text.split('\n').flatMap(parseLogLine);
+    for (const line of text.split('\n').flatMap(parseLogLine)) this.#remember(line);
     for (const line of this.#lines) if (line.type === 'merged') this.#applyShardMerge(line);
   }
 
@@ -136,7 +185,11 @@ export class NightlyLog {
   }
 
   get marks(): readonly NightlyStartOrEndEntry[] {
-    return this.#lines.filter((line) => line.type !== 'run' && line.type !== 'merged');
+    return this.#lines.filter(isMark);
+  }
+
+  get replays(): readonly LoggedReplay[] {
+    return this.#lines.filter((line) => line.type === 'replay');
   }
 
   /** Appends other machines' logs, without duplicates. @throws UserError GONG-E041 */
@@ -151,7 +204,7 @@ export class NightlyLog {
 
   /** @throws UserError GONG-E041 if the write fails; the line still stays in memory */
   add(line: NightlyLogLine): void {
-    this.#lines.push(line);
+    this.#remember(line);
     if (line.type === 'merged') this.#applyShardMerge(line);
     try {
       appendFileSync(this.#path, `${this.#isTorn ? '\n' : ''}${JSON.stringify(line)}\n`);
@@ -161,13 +214,23 @@ export class NightlyLog {
     this.#isTorn = false;
   }
 
+  #remember(line: NightlyLogLine): void {
+    if (line.type !== 'merged')
+      getOrCreate(this.#positions, line.night, () => []).push(this.#lines.length);
+    this.#lines.push(line);
+  }
+
   #applyShardMerge({ night, shards }: ShardMergeEntry): void {
-    this.#lines = this.#lines.map((line) => {
-      if (line.type === 'merged' || !shards.includes(line.night)) return line;
-      if (line.type === 'run') return { ...line, night };
+    const moved = [...new Set(shards)].flatMap((shard) => this.#positions.get(shard) ?? []);
+    for (const shard of shards) this.#positions.delete(shard);
+    for (const position of moved) {
+      const line = defined(this.#lines[position], 'the log has no such line');
       // A killed shard must not be resumed, because its results are already published.
-      return { ...line, type: 'end', night, shardNight: line.night };
-    });
+      this.#lines[position] = isMark(line)
+        ? { ...line, type: 'end', night, shardNight: line.night }
+        : { ...line, night };
+      getOrCreate(this.#positions, night, () => []).push(position);
+    }
   }
 }
 
@@ -181,10 +244,14 @@ function readTextLines(path: string): readonly string[] {
 }
 
 /** Checks only the fields that every line of every released version has. */
-const LOG_LINE_SCHEMA = z.object({
-  type: z.enum(['run', 'begin', 'end', 'merged']),
-  night: z.string(),
-});
+const LOG_LINE_SCHEMA = z.discriminatedUnion('type', [
+  z.object({ type: z.enum(['run', 'begin', 'end', 'merged']), night: z.string() }),
+  z.object({
+    type: z.literal('replay'),
+    night: z.string(),
+    content: z.object({ options: z.object({}) }),
+  }),
+]);
 
 function parseLogLine(line: string): readonly NightlyLogLine[] {
   try {
@@ -198,6 +265,13 @@ function parseLogLine(line: string): readonly NightlyLogLine[] {
 /** Returns true if a run got far enough to test the store. `exit` is null if the run was killed. */
 export function didRunTestStore(exit: number | null): boolean {
   return !STORE_UNTESTED_EXIT_CODES.has(exit);
+}
+
+/** Returns true if a search has passed, and so says that the store had no finding. */
+export function hasTestedStore({ purpose, exit, hunt }: LoggedRun): boolean {
+  return (
+    purpose === 'search' && exit === EXIT.pass && (hunt === undefined || hunt.trials.passed > 0)
+  );
 }
 
 /** Returns true for the exit codes that indicate a bug in the store: a violation or a node crash. */

@@ -16,6 +16,7 @@ import {
   type NightlyRunLocation,
   parseSuiteName,
 } from './find-nightly-runs.ts';
+import { listBisectCommands } from './bisection.ts';
 import { joinShards, formatShard } from './join-shards.ts';
 import { addFailureReasons, makeInfraFailureReason } from '../outcome/outcome.ts';
 import type { NightlyFinding, MergeableNightlyResult } from './result.ts';
@@ -140,6 +141,8 @@ function markShardOutdated(result: MergeableNightlyResult, why: string): Mergeab
     cells: cells.filter(({ cell }) => reasons.some(({ subject }) => subject === cell)),
     problems: [`shard ${formatShard(result.shard)} is outdated`, ...problems],
     simulated: [],
+    hunts: [],
+    absentFindings: [],
   };
 }
 
@@ -192,7 +195,12 @@ async function relocateShardPaths(
       ...finding.again,
       command: await copyScheduleForCommand(finding.again.command, shard, folder),
     };
-    findings.push({ ...finding, runs: finding.runs.map(relocate), again });
+    const moved = finding.bisection && {
+      ...finding.bisection,
+      replayFile: await copySchedule(finding.bisection.replayFile, shard, folder),
+    };
+    const bisection = moved && { bisection: { ...moved, commands: listBisectCommands(moved) } };
+    findings.push({ ...finding, ...bisection, runs: finding.runs.map(relocate), again });
   }
   const { reasons, excused, controlCrashes = [] } = result;
   return {
@@ -214,7 +222,17 @@ async function copyScheduleForCommand(
 ): Promise<string> {
   const [written] = SCHEDULE_PATH_PATTERN.exec(command) ?? [];
   if (written === undefined) return command;
-  const name = path.basename(written.replaceAll("'", ''));
+  const to = await copySchedule(written.replaceAll("'", ''), shard, folder);
+  return command.replace(SCHEDULE_PATH_PATTERN, () => shellQuote(to));
+}
+
+/** Returns the path of the copy. */
+async function copySchedule(
+  file: string,
+  shard: LoadedShardResult,
+  folder: string,
+): Promise<string> {
+  const name = path.basename(file);
   const from = path.join(shard.folder, name);
   const to = path.join(folder, `shard-${shard.result.shard.index}-${name}`);
   try {
@@ -222,7 +240,7 @@ async function copyScheduleForCommand(
   } catch (cause) {
     throw makeFileWriteError(to, cause);
   }
-  return command.replace(SCHEDULE_PATH_PATTERN, () => shellQuote(to));
+  return to;
 }
 
 /** Rejects a merge that would hide another suite's failure. @throws UserError GONG-E561 */

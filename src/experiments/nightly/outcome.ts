@@ -1,3 +1,5 @@
+import { decideHuntOutcome } from '../hunt/result.ts';
+import { sumTrials } from './hunt-coverage.ts';
 import { listDecidingRuns } from './findings.ts';
 import type { LoggedRun } from './log.ts';
 import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
@@ -23,7 +25,27 @@ export function decideNightlyOutcome(
   const outcomes = listDecidingRuns(runs).map((run) =>
     toRunOutcome(run.hasOutage === true ? { ...run, exit: stallExit } : run),
   );
-  return decideOutcome(outcomes, [...abandonedTargetReasons(runs), ...problems]);
+  return decideOutcome(outcomes, [
+    ...abandonedTargetReasons(runs),
+    ...listInconclusiveHunts(runs),
+    ...problems,
+  ]);
+}
+
+/** Applies the rule of `gong hunt` to the trials of all hunts of a combination. */
+function listInconclusiveHunts(runs: readonly LoggedRun[]): readonly FailureReason[] {
+  const hunts = runs.filter(({ hunt, exit }) => hunt !== undefined && exit === EXIT.pass);
+  return [...Map.groupBy(hunts, ({ cell }) => cell)].flatMap(([subject, own]) => {
+    const trials = sumTrials(own.flatMap(({ hunt }) => hunt?.trials ?? []));
+    const last = own.findLast(({ sentence }) => sentence !== undefined);
+    // Only an interruption ends a hunt before its first trial has a result.
+    const { reasons } = decideHuntOutcome(trials, [], []);
+    return (trials.inconclusive === 0 ? [] : reasons).map((reason) => ({
+      ...reason,
+      subject,
+      text: last === undefined ? reason.text : `${reason.text}; the last problem: ${last.sentence}`,
+    }));
+  });
 }
 
 /** Returns the exit code of an established or possible stall, which that of a signal would hide. */

@@ -14,15 +14,20 @@ import { exitCodeName, toneOfExit } from '../../report/text/exit.ts';
 import { formatPageAsMarkdown } from '../../report/text/result-page.ts';
 import { describeSiteCoverage } from '../../report/text/storage.ts';
 import { measureSiteCoverage } from '../../results/storage-coverage.ts';
+import { HUNT_PAGE_FILE } from '../hunt/stored.ts';
 import { renderCoverage, type RunCoverage } from '../hunt/coverage.ts';
-import { outcomeBlock } from '../outcome/render.ts';
+import { outcomeLines } from '../outcome/render.ts';
+import { buildBisection, describeAbsence, describeLife, titleFinding } from './finding-text.ts';
+import { buildHuntCoverage } from './hunt-coverage.ts';
 import { LOG_FILE } from './find-nightly-runs.ts';
 import { buildNightlyGrid, linkToNight, listNightsUpTo, type LoggedNight } from './grid.ts';
-import { type LoggedRun, NightlyLog } from './log.ts';
+import { groupRunsByFinding } from './findings.ts';
+import { hasTestedStore, type LoggedRun, NightlyLog } from './log.ts';
 import { readNightlyResult } from './read-shard.ts';
 import type { NightlyFinding, NightlyResult } from './result.ts';
 import { evaluateSelfTests } from './self-test-results.ts';
 import {
+  describeCommit,
   describeFindingCount,
   describeNightlyTotals,
   describePrograms,
@@ -64,32 +69,62 @@ function buildNightlyPage(
   log: Pick<NightlyLog, 'runs' | 'marks'>,
   folder: string,
 ): ResultPage {
-  const { suite, startedAt, exit, findings, problems } = result;
+  const {
+    suite,
+    startedAt,
+    exit,
+    findings,
+    problems,
+    reasons,
+    absentFindings = [],
+    hunts = [],
+  } = result;
   const nights = listNightsUpTo(result, log);
   const [current, ...earlier] = nights;
   const searches = current.runs.filter(({ purpose }) => purpose === 'search');
   const grid = buildNightlyGrid(result, nights, folder);
+  const buildFindings = (isRecurring: boolean): readonly Block[] =>
+    findings
+      .filter(({ state }) => (state === 'recurring') === isRecurring)
+      .map((one) => buildFinding(one, folder));
+  const listAbsent = (isFixed: boolean): Block => ({
+    type: 'list',
+    items: absentFindings
+      .filter(({ state }) => (state === 'fixed') === isFixed)
+      .map(describeAbsence),
+    markdownMax: MARKDOWN_PROBLEMS_MAX,
+  });
+  const failures = reasons.filter((one) => toneOfExit(one.exit) === 'bad');
+  const doubts = reasons.filter((one) => !failures.includes(one));
+  const untested = [
+    ...outcomeLines({ exit, reasons: doubts, excused: [] }),
+    ...problems.filter((text) => !doubts.some((one) => one.text === text)),
+  ];
   return {
     headline: `${suite}, ${startedAt.slice(0, 10)}: ${describeFindingCount(result)}`,
     tone: toneOfExit(exit),
-    summary: describeNightlyTotals(result),
-    facts: [describeSelfTests(result), ...describePrograms(result)],
+    summary: [describeNightlyTotals(result), describeCommit(result)].filter(Boolean).join(' '),
     sections: [
+      { id: 'findings', title: 'New findings', content: buildFindings(false) },
+      { id: 'recurring', title: 'Recurring findings', content: buildFindings(true) },
+      { id: 'fixed', title: 'Fixed findings', content: [listAbsent(true)] },
+      { id: 'open', title: 'Earlier findings that did not recur', content: [listAbsent(false)] },
       {
-        id: 'findings',
-        title: 'Findings',
-        content: findings.map((finding) => buildFinding(finding, folder)),
+        id: 'not-run',
+        title: 'Could not test',
+        content: [{ type: 'list', items: untested, markdownMax: MARKDOWN_PROBLEMS_MAX }],
       },
       {
         id: 'outcome',
         title: 'Outcome',
-        content: [outcomeBlock(result), ...describeSelfTestCrashes(result)],
+        content: [
+          { type: 'list', items: outcomeLines({ ...result, reasons: failures }) },
+          describeSelfTests(result),
+          ...describeSelfTestCrashes(result),
+          ...describePrograms(result),
+        ],
       },
-      {
-        id: 'not-run',
-        title: 'Not run',
-        content: [{ type: 'list', items: problems, markdownMax: MARKDOWN_PROBLEMS_MAX }],
-      },
+      { id: 'hunts', title: 'Hunts', content: hunts.flatMap(buildHuntCoverage) },
       { id: 'grid', title: 'Combinations by date', content: [renderResultGrid(grid, 'run')] },
       {
         id: 'coverage',
@@ -114,15 +149,19 @@ function buildFinding(finding: NightlyFinding, folder: string): Block {
   const more = runs.length - links.length;
   const place = runs.find((run) => run.finding === name && run.place !== undefined)?.place;
   const content: readonly Block[] = [
+    describeLife(finding),
     diagnosis && `${describeDiagnosisWithCause(diagnosis).join('; ')}.`,
-    sentence === null ? undefined : `First occurrence: ${sentence}.`,
+    sentence === null
+      ? undefined
+      : `${finding.state === 'recurring' ? 'This time' : 'First occurrence'}: ${sentence}.`,
     place && `Place: ${place.join('; ')}.`,
     describeReproduction(again),
     again === null ? undefined : { type: 'command', command: again.command },
+    ...buildBisection(finding),
     `Seen in ${plural(runs.length, 'run')}:`,
     { type: 'list', items: [...links, ...(more > 0 ? [`and ${more} more`] : [])] },
   ];
-  return { type: 'finding', tone: 'bad', title: name, content };
+  return { type: 'finding', tone: 'bad', title: titleFinding(finding), content };
 }
 
 function describeSites(searches: readonly LoggedRun[]): readonly string[] {
@@ -177,7 +216,7 @@ function buildCombinations(
         .slice(-SHOWN_RUNS_MAX)
         .map(
           ({ seed, directory }) =>
-            escapedHtml`<span class="unbroken">${renderLink(seed, linkToRun(folder, directory))}</span> `,
+            escapedHtml`<span class="unbroken">${renderLink(seed, linkToRun(folder, directory, ['report.html', HUNT_PAGE_FILE]))}</span> `,
         )}`,
     ]),
     isSortable: true,
@@ -196,11 +235,14 @@ function renderNights(nights: readonly LoggedNight[], folder: string): Markup {
     rows: nights.slice(0, LISTED_PAST_RUNS_MAX).map(({ night, runs }) => {
       const searches = runs.filter(({ purpose }) => purpose === 'search');
       const { controls } = evaluateSelfTests(runs, []);
-      const found = [...new Set(searches.flatMap(({ finding }) => finding ?? []))];
+      const found = groupRunsByFinding(runs).map(({ name }) => name);
+      const quiet = runs.some(hasTestedStore)
+        ? 'nothing found'
+        : ({ content: 'could not test', tone: 'doubt' } as const);
       return [
         renderLink(night, linkToNight(folder, night)),
         String(searches.length),
-        found.length === 0 ? 'nothing found' : { content: found.join(', '), tone: 'bad' },
+        found.length === 0 ? quiet : { content: found.join(', '), tone: 'bad' },
         `${controls.found} of ${controls.planted}`,
       ];
     }),

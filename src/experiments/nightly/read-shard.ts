@@ -6,6 +6,7 @@ import { errorMessage } from '../../lib/text.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import {
   didRunTestStore,
+  isMark,
   isViolationOrCrashExit,
   type LoggedRun,
   type NightlyStartOrEndEntry,
@@ -75,7 +76,7 @@ export function readShard(
   const stored = readStoredResult(path.join(folder, RESULT_FILE));
   const night = typeof stored === 'string' ? source.night : stored.night;
   const lines = readLogLines(path.join(source.nights, LOG_FILE));
-  const marks = lines.filter((line) => line.type !== 'run' && line.type !== 'merged');
+  const marks = lines.filter(isMark);
   const runs = lines.filter((line) => line.type === 'run').filter((run) => run.night === night);
   const own = marks.filter((mark) => mark.night === night);
   const begin = own.find(({ type }) => type === 'begin');

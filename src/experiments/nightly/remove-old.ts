@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
+import { HUNTS_DIRECTORY } from '../hunt/stored.ts';
 import type { NightlyLog } from './log.ts';
 import { SIM_SUITE_NAME } from '../../results/run-dir.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -36,7 +37,8 @@ export async function removeOldResults(
   const basenames = (some: typeof runs) =>
     some.map(({ directory = '' }) => path.basename(directory));
   const locations = [
-    { folder: suite, found: basenames(old) },
+    { folder: suite, found: [...basenames(old), ...old.flatMap(({ hunt }) => hunt?.kept ?? [])] },
+    { folder: HUNTS_DIRECTORY, found: basenames(old.filter(({ hunt }) => hunt !== undefined)) },
     // The simulator stores its failures in a separate directory.
     { folder: SIM_SUITE_NAME, found: basenames(old.filter(({ seeds }) => seeds !== undefined)) },
     { folder: 'nights', found: [...names, ...nights.flatMap((mark) => mark.shardNight ?? [])] },

@@ -1,5 +1,8 @@
 import type { Shard } from '../sweep/matrix.ts';
 import type { ReproductionCounts } from '../hunt/shrink.ts';
+import type { Commit } from './commit.ts';
+import type { AbsentFinding, FindingLife, FindingStates } from './finding-states.ts';
+import { type HuntCoverage, listHuntCoverage } from './hunt-coverage.ts';
 import { chooseDiagnosis, groupRunsByFinding } from './findings.ts';
 import {
   isViolationOrCrashExit,
@@ -36,6 +39,11 @@ export interface NightlyResult extends OverallOutcome, SelfTestResults {
   /** The number of passed search runs that no longer count because the target changed. */
   readonly supersededRuns?: number;
   readonly programs?: readonly TestedProgramWithTarget[];
+  /** The state of the user's repository; absent outside a repository. */
+  readonly commit?: Commit | undefined;
+  /** The findings of earlier nightly runs that this one has not seen. */
+  readonly absentFindings?: readonly AbsentFinding[];
+  readonly hunts?: readonly HuntCoverage[];
 }
 
 /** The result of a simulated run, which is identical on every machine for the same seeds. */
@@ -50,7 +58,8 @@ export interface SimulatedRunResult {
   readonly again: string | null;
 }
 
-export interface NightlyFinding {
+/** The results of earlier versions and of killed shards lack the fields of `FindingLife`. */
+export interface NightlyFinding extends Partial<FindingLife> {
   readonly name: string;
   /** The explanation of the finding, from the first run that had it. */
   readonly sentence: string | null;
@@ -90,6 +99,8 @@ export interface NightlySummaryInputs {
   readonly problems: readonly FailureReason[];
   /** The reproduction command of each finding, by name. */
   readonly repeats: ReadonlyMap<string, NightlyFinding['again']>;
+  readonly states?: FindingStates | undefined;
+  readonly commit?: Commit | undefined;
   /** Runs in the log that do not count, because their target or settings have changed since. */
   readonly superseded?: ReadonlySet<LoggedRun>;
 }
@@ -102,7 +113,7 @@ export function summarizeNightlyRun(
   log: Pick<NightlyLog, 'runs' | 'marks'>,
   context: NightlySummaryInputs,
 ): MergeableNightlyResult {
-  const { mark, shard, cells, combinations, leftOut, problems, repeats } = context;
+  const { mark, shard, cells, combinations, leftOut, problems } = context;
   const { superseded = new Set<LoggedRun>() } = context;
   const { night, suite } = mark;
   const { runs: all, marks } = log;
@@ -128,7 +139,7 @@ export function summarizeNightlyRun(
     startedAt: mark.at,
     ...outcome,
     seconds: Math.round(runs.reduce((sum, { seconds }) => sum + seconds, 0)),
-    findings: listFindings(runs, repeats),
+    findings: listFindings(runs, context),
     ...power,
     // A resumed nightly run may include combinations that the suite no longer has.
     cells: [...new Set([...cells, ...searches.map(({ cell }) => cell)])].map((cell) => {
@@ -148,6 +159,12 @@ export function summarizeNightlyRun(
     ...(superseded.size > 0 && {
       supersededRuns: [...superseded].filter(({ purpose }) => purpose === 'search').length,
     }),
+    commit: context.commit ?? runs.at(-1)?.commit,
+    absentFindings: context.states?.absent ?? [],
+    hunts: listHuntCoverage(
+      runs,
+      all.filter((run) => run.night === night || nights.has(run.night)),
+    ),
     programs: listTestedPrograms(searches.flatMap(({ program }) => program ?? [])),
   };
 }
@@ -188,15 +205,25 @@ function simulatedRuns(
 
 function listFindings(
   all: readonly LoggedRun[],
-  repeats: NightlySummaryInputs['repeats'],
+  { repeats, states }: NightlySummaryInputs,
 ): readonly NightlyFinding[] {
-  return groupRunsByFinding(all).map(({ name, runs }) => {
+  const findings = groupRunsByFinding(all).map(({ name, runs }) => {
+    const { again: replay, ...life } = states?.seen.get(name) ?? {};
     const command = runs.find(({ again }) => again !== undefined)?.again;
     const again =
       command === undefined
-        ? (repeats.get(name) ?? null)
+        ? ((replay && replay.runs > 0 && !repeats.get(name)?.runs ? replay : repeats.get(name)) ??
+          replay ??
+          null)
         : { command, how: 'in simulated time', failed: 1, runs: 1 };
     const sentence = runs.find(({ finding }) => finding === name)?.sentence ?? null;
-    return { name, sentence, diagnosis: chooseDiagnosis(runs), runs, again };
+    return { name, ...life, sentence, diagnosis: chooseDiagnosis(runs), runs, again };
   });
+  return sortNewFirst(findings);
+}
+
+export function sortNewFirst(findings: readonly NightlyFinding[]): readonly NightlyFinding[] {
+  return findings.toSorted(
+    (a, b) => Number(a.state === 'recurring') - Number(b.state === 'recurring'),
+  );
 }

@@ -14,7 +14,7 @@ import {
 } from '../outcome/failure-name.ts';
 import { judgeRepeat, kindToReproduce } from '../outcome/recurrence.ts';
 import { type RunExitAndAnomalies, summarizeRun } from '../outcome/summarize-run.ts';
-import { type ChildRunResult, describeFirstError } from '../run/child-run.ts';
+import { type ChildRunResult, explainFirstError } from '../run/child-run.ts';
 import { findFinalOutage, uncoverStall } from '../outcome/outage.ts';
 import { isRetryableExit } from '../outcome/outcome.ts';
 
@@ -74,7 +74,7 @@ export async function readRunLogFields(
   const outage = isRetryableExit(exit) ? findFinalOutage(record) : undefined;
   return {
     ...(failures[0] ??
-      (exit !== EXIT.pass && { sentence: describeFirstError(run) ?? why ?? undefined })),
+      (exit !== EXIT.pass && { sentence: explainFirstError(run) ?? why ?? undefined })),
     kind: kindToReproduce(failures),
     exit: exit === toKnownExitCode(run.exit) ? run.exit : exit,
     ...(outage !== undefined && { exit: EXIT.provedNothing, sentence: outage, hasOutage: true }),
@@ -100,5 +100,5 @@ async function readCoverage(record: LoadedRunDirectory): Promise<Partial<LoggedR
 
 export function logFieldsFromExit(run: ChildRunResult<unknown>): RunLogFields {
   const { exit } = run;
-  return didRunTestStore(exit) ? { exit } : { exit, sentence: describeFirstError(run) };
+  return didRunTestStore(exit) ? { exit } : { exit, sentence: explainFirstError(run) };
 }

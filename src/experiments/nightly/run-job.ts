@@ -13,6 +13,10 @@ import { logFieldsFromExit, readRunLogFields, type RunLogFields } from './run-fa
 import { readDefaultSettings } from '../run/recorded-settings.ts';
 import { simulationLogFields } from './simulated-runs.ts';
 import type { RunJson } from '../../report/json.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { judgeReplay } from '../hunt/replay.ts';
+import { runScheduleFile } from '../hunt/trial.ts';
+import { runHuntJob } from './hunt-job.ts';
 import type { NightlyRunJob } from './job.ts';
 
 /** The error code of a failed write, such as on a full disk. Every further run would fail too. */
@@ -35,6 +39,7 @@ export function createChildJobRunner(where: {
   readonly suite: string;
 }): JobRunner {
   return async (job, signal) => {
+    if (job.slice !== undefined) return runHuntJob(job, job.slice, where, signal);
     if (job.purpose === 'search') return runJobInDirectory(job, where, signal);
     const resultsDir = await mkdtemp(path.join(tmpdir(), 'gong-night-'));
     try {
@@ -56,7 +61,12 @@ export function createChildJobRunner(where: {
 async function preserveRunDirectory(result: JobResult, folder: string): Promise<JobResult> {
   const { directory: from, ...facts } = result.facts;
   if (from === undefined) return result;
-  const suffix = facts.otherFinding === undefined ? 'self-test' : 'repeat';
+  const suffix =
+    facts.replayed === undefined
+      ? facts.otherFinding === undefined
+        ? 'self-test'
+        : 'repeat'
+      : 'replay';
   const directory = path.join(folder, `${path.basename(from)}-${suffix}`);
   try {
     await cp(from, directory, { recursive: true, verbatimSymlinks: true });
@@ -75,6 +85,7 @@ async function runJobInDirectory(
   signal: AbortSignal,
 ): Promise<JobResult> {
   const { cell, seed, purpose } = job;
+  if (job.replay !== undefined) return runReplay(job, job.replay, resultsDir, signal);
   const options = { ...job.options, resultsDir };
   if (cell.simulated !== undefined) {
     const run = await runInChildProcess<SearchJson>('sim', options, signal);
@@ -86,6 +97,27 @@ async function runJobInDirectory(
   if (purpose === 'control' && options.expect === undefined) options.stopOnViolation = true;
   const run = await runInChildProcess('run', { seed, ...options, ...output }, signal);
   return toJobResult(run, await readRunLogFields(job, run));
+}
+
+async function runReplay(
+  { cell, options }: NightlyRunJob,
+  replay: NonNullable<NightlyRunJob['replay']>,
+  resultsDir: string,
+  signal: AbortSignal,
+): Promise<JobResult> {
+  const flags = { schedule: replay.file, resultsDir, html: false };
+  const result = await runScheduleFile({ options, flags, kind: replay.finding.kind }, signal);
+  const { outcome: replayed, failure } = judgeReplay(replay, result);
+  const { exit, why, record, seconds } = result;
+  if (failure === undefined || record === undefined)
+    return { facts: { exit, replayed, ...(exit !== EXIT.pass && { sentence: why }) }, seconds };
+  // A suite may give a target another name.
+  const named = {
+    ...failure,
+    finding: cell.target + failure.finding.slice(record.manifest?.target.length),
+  };
+  const found = replayed === 'recurred' ? named : { exit, otherFinding: named };
+  return { facts: { ...found, replayed, directory: record.paths.root }, seconds };
 }
 
 function toJobResult(

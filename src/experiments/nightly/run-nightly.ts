@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { errorMessage, plural } from '../../lib/text.ts';
-import { withFaultSearch } from './fault-search.ts';
+import { type Commit, readCommit } from './commit.ts';
+import { describeFindingStates } from './finding-states.ts';
+import { selectSuiteLines } from './tracked-findings.ts';
 import { type Combination, selectShard } from './combinations.ts';
 import { NightlyLog, type NightlyStartOrEndEntry } from './log.ts';
 import { exitCodeOf, formatErrorForTerminal } from '../../lib/failure-message.ts';
@@ -52,6 +54,7 @@ export interface SuiteRunOptions {
 export interface NightlyOptions extends SuiteRunOptions {
   readonly versionOf: (cell: Combination) => string;
   readonly buildOf?: SchedulerOptions['buildOf'];
+  readonly commit?: Commit | undefined;
   readonly runJob: JobRunner;
   readonly signal: AbortSignal;
   readonly report: (text: string) => void;
@@ -71,7 +74,7 @@ export async function runNightlySuite(
   sendStart(control, 'healing faults and saving the current run, then stopping the suite');
   const sendDigest = takeWebhookFromEnv(report);
   const runJob = createChildJobRunner({ resultsDir, suite: suite.name });
-  const nightly = { ...options, ...versions, runJob, signal, report };
+  const nightly = { ...options, ...versions, commit: await readCommit(), runJob, signal, report };
   const saved = await startOrResumeNightly(nightly);
   if (!signal.aborted) await sendDigest(saved.result);
   return saved;
@@ -83,7 +86,7 @@ export async function runNightlySuite(
  * @throws UserError (`usage`, GONG-E364; `infrastructure`, GONG-E041) before the first run
  */
 export async function startOrResumeNightly(options: NightlyOptions): Promise<SavedNightlyRun> {
-  const { suite, shard, resultsDir, versionOf, buildOf, runJob, signal, report } = options;
+  const { suite, shard, resultsDir, versionOf, buildOf, runJob, signal, report, commit } = options;
   const nights = path.join(resultsDir, 'nights');
   const lock = path.join(nights, `.${suite.name}-${shard.index}-of-${shard.count}`);
   await makeDirectory(lock);
@@ -96,11 +99,13 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
   await makeDirectory(folder);
   const combinations = selectShard(suite.combinations, shard);
   const date = mark.at.slice(0, 10).replaceAll('-', '');
-  const search = withFaultSearch(runJob, { folder, combinations, runs: () => log.runs });
   const saveFindings = (): Promise<void> =>
     markUnfinished(folder, 'nightly', decideNightlyOutcome(night.runs, []));
   const night = new NightlyScheduler({
     name: mark.night,
+    suite: suite.name,
+    shard,
+    commit,
     folder,
     combinations,
     versionOf,
@@ -109,7 +114,7 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
     simulatedSeeds: `${suite.name} ${options.seed ?? date}`,
     budgetS: suite.budgetNs / 1e9,
     log,
-    runJob: (...job) => saveFindings().then(() => search(...job)),
+    runJob: (...job) => saveFindings().then(() => runJob(...job)),
     signal,
     report,
   });
@@ -121,6 +126,14 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
   await night.run();
   await saveFindings();
   const repeats = await night.listReproductionCommands();
+  await night.logReplays();
+  const past = selectSuiteLines(log, suite.name).runs;
+  const context = { night: mark.night, folder, past, combinations, shard, build: suite.build };
+  const states = await describeFindingStates(night.tracked, context).catch((error: unknown) => {
+    // The reports fail on the same disk, and name the cause.
+    if (error instanceof UserError) return undefined;
+    throw error;
+  });
   const { fatalWriteError: abortReason } = night;
   const signalExit = interruptExit(signal);
   const { interruptedDirectory: directory } = night;
@@ -139,6 +152,8 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
       ),
     ],
     repeats,
+    states,
+    commit,
     superseded: night.superseded,
   });
   // An interrupted nightly run gets no end mark, so that it can be resumed.

@@ -12,6 +12,8 @@ test('attempts to reproduce a finding leave time for the combinations that have 
   const found = { exit: 1, finding: 'stale', directory: failed.paths.root };
   const night = new NightlyScheduler({
     name: 'n',
+    suite: 's',
+    shard: { index: 1, count: 1 },
     folder: project.root,
     combinations: ['a', 'b', 'c'].map((id) => ({
       id,
@@ -42,6 +44,8 @@ test('a nightly run that misses its planted bugs tries three, beyond its budget,
   const options = { duration: '2s', workload: 'lock' };
   const night = new NightlyScheduler({
     name: 'n',
+    suite: 's',
+    shard: { index: 1, count: 1 },
     folder: project.root,
     combinations: [{ id: 'a', target: 'raft', options, plantedBugs: ['lock-granted-while-held'] }],
     versionOf: () => 'v',

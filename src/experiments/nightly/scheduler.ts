@@ -1,10 +1,10 @@
 import { readFile, rm } from 'node:fs/promises';
 import { UserError } from '../../lib/user-error.ts';
-import type { Combination } from './combinations.ts';
+import { type Combination, nameScope } from './combinations.ts';
 import { chooseNextRun } from './choose.ts';
 import { isSelfTestDue } from './detection-rate.ts';
 import { groupRunsByFinding } from './findings.ts';
-import { didRunTestStore, type LoggedRun, type NightlyLog } from './log.ts';
+import { didRunTestStore, type LoggedRun, type NightlyLog, type ReplayContent } from './log.ts';
 import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { chooseSelfTest } from './self-test-runs.ts';
 import { ReproductionPlanner } from './finding-repeats.ts';
@@ -14,6 +14,20 @@ import type { NightlyRunJob } from './job.ts';
 import { WRITE_FAILED_ERROR_CODE, type JobRunner } from './run-job.ts';
 import { nextSeedRange, simulationOptions } from './simulated-runs.ts';
 import { estimateRunSeconds } from './suite.ts';
+import { FindingMemory } from './finding-memory.ts';
+import type { Shard } from '../sweep/matrix.ts';
+import type { Commit } from './commit.ts';
+import {
+  chooseHuntSlice,
+  findTurnRecord,
+  isHuntDue,
+  measureOwedSeconds,
+  type NightlyClock,
+} from './hunt-slices.ts';
+import { chooseReplay } from './replays.ts';
+import type { RunLogFields } from './run-facts.ts';
+import { selectSuiteLines, type TrackedFinding } from './tracked-findings.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
 import { runPaths } from '../../results/paths.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 
@@ -21,6 +35,8 @@ import { writeAtomically } from '../../results/atomic-file.ts';
 const REPRODUCTION_BUDGET_SHARE = 0.6;
 /** The maximum share of the budget for minimizing the faults of a reproduced finding. */
 const FAULT_MINIMIZATION_BUDGET_SHARE = 0.3;
+/** No replay of an earlier finding starts after this share of the budget. */
+const REPLAY_BUDGET_SHARE = 0.3;
 /** A nightly run that has detected no planted bug tries this many, even beyond its budget. */
 const MISSED_SELF_TESTS_MAX = 3;
 /** The exit codes of a run that a signal ended before the run had a result. */
@@ -33,6 +49,9 @@ const INTERRUPTED_EXIT_CODES: ReadonlySet<ExitCode> = new Set([
 export interface SchedulerOptions {
   /** The directory name of the nightly run. */
   readonly name: string;
+  readonly suite: string;
+  readonly shard: Shard;
+  readonly commit?: Commit | undefined;
   readonly folder: string;
   readonly combinations: readonly Combination[];
   readonly versionOf: (cell: Combination) => string;
@@ -59,12 +78,14 @@ export class NightlyScheduler {
   readonly #carriedOver: ReadonlySet<LoggedRun>;
   readonly #options: SchedulerOptions;
   readonly #repeats: ReproductionPlanner;
+  readonly #memory: FindingMemory;
   /** The abandoned targets. A resumed run tries them again, and the log keeps the failure. */
   readonly #abandoned = new Set<string>();
   #abortReason: string | undefined;
 
   constructor(options: SchedulerOptions) {
     this.#options = options;
+    this.#memory = new FindingMemory(options);
     const { combinations, folder, log, name, versionOf } = options;
     const versions = new Map(combinations.map((cell) => [cell.id, versionOf(cell)]));
     const old = log.runs.filter(
@@ -85,19 +106,38 @@ export class NightlyScheduler {
   }
 
   async run(): Promise<void> {
-    const { signal, budgetS } = this.#options;
+    const { signal } = this.#options;
     try {
       while (!signal.aborted && this.#abortReason === undefined) {
         const confirmation = this.#crashConfirmationJob() ?? this.#extraSelfTestJob();
-        const job = confirmation ?? (await this.#chooseNextJob());
+        const job = confirmation ?? (await this.#chooseFittingJob());
         if (job === undefined) return;
-        const endS = this.#spentBudgetSeconds() + this.#estimateJobSeconds(job);
-        if (job !== confirmation && endS > budgetS) return;
         await this.#runWithRetry(job);
       }
     } catch (error) {
       if (!(error instanceof UserError) || error.code !== WRITE_FAILED_ERROR_CODE) throw error;
       this.#abortReason = error.message;
+    }
+  }
+
+  /** The findings of the suite in all nightly runs so far. */
+  get tracked(): readonly TrackedFinding[] {
+    return this.#memory.tracked;
+  }
+
+  /** Logs the replay of each finding of the other jobs, as hunts do for theirs. */
+  async logReplays(): Promise<void> {
+    for (const { name, runs } of groupRunsByFinding(this.runs)) {
+      const [run] = runs;
+      if (run === undefined || run.seeds !== undefined || this.#hasEarlierReplay(run)) continue;
+      try {
+        const { cell, ...content } = (await this.#repeats.describeReplay(name)) ?? {};
+        if (cell !== undefined)
+          this.#memory.logReplay(cell, { ...run, finding: name }, content as ReplayContent);
+      } catch (error) {
+        // The reports fail on the same disk, and name the cause.
+        if (!(error instanceof UserError)) throw error;
+      }
     }
   }
 
@@ -120,10 +160,89 @@ export class NightlyScheduler {
     return this.runs.reduce((sum, run) => sum + (this.#carriedOver.has(run) ? 0 : run.seconds), 0);
   }
 
+  get #clock(): NightlyClock {
+    const hunts = this.runs.filter((run) => run.hunt !== undefined && !this.#carriedOver.has(run));
+    const hunted = hunts.reduce((sum, { seconds }) => sum + seconds, 0);
+    return { budget: this.#options.budgetS, spent: this.#spentBudgetSeconds(), hunted };
+  }
+
+  /** The runs of the combinations that are no hunts. */
+  get #plainRuns(): readonly LoggedRun[] {
+    const hunts = new Set(this.#options.combinations.flatMap(({ id, hunt }) => (hunt ? [id] : [])));
+    return this.runs.filter(({ cell }) => !hunts.has(cell));
+  }
+
+  /** Replays go first. Hunts then alternate with the other jobs, which must leave them their share. */
+  async #chooseFittingJob(): Promise<NightlyRunJob | undefined> {
+    const clock = this.#clock;
+    const hunts = this.#activeCombinations().filter(({ hunt }) => hunt !== undefined);
+    const leftS = clock.budget - clock.spent - (hunts.length === 0 ? 0 : measureOwedSeconds(clock));
+    const fits = (job: NightlyRunJob): boolean => this.#estimateJobSeconds(job) <= leftS;
+    const replay = await this.#nextReplayJob();
+    if (replay !== undefined && fits(replay)) return replay;
+    const other = await this.#chooseNextJob();
+    const fitting = other !== undefined && fits(other) ? other : undefined;
+    const isDue = fitting === undefined || (isHuntDue(clock) && fitting.purpose === 'search');
+    return (isDue ? this.#nextHuntJob(hunts, fitting === undefined) : undefined) ?? fitting;
+  }
+
+  async #nextReplayJob(): Promise<NightlyRunJob | undefined> {
+    const { name: night, budgetS, shard, folder } = this.#options;
+    const { runs } = this;
+    const spentS = runs.reduce((sum, run) => sum + (run.purpose === 'replay' ? run.seconds : 0), 0);
+    if (spentS >= REPLAY_BUDGET_SHARE * budgetS) return undefined;
+    const combinations = this.#activeCombinations();
+    return chooseReplay(this.tracked, { night, runs, combinations, shard, folder });
+  }
+
+  #nextHuntJob(hunts: readonly Combination[], isLast: boolean): NightlyRunJob | undefined {
+    const { log, suite, name: night, shard, report } = this.#options;
+    const past = selectSuiteLines(log, suite).runs;
+    const chosen = chooseHuntSlice(hunts, past, { night, clock: this.#clock, isLast });
+    if (chosen === undefined) return undefined;
+    const { cell, ...times } = chosen;
+    const job = createBugSearchJob(
+      cell,
+      this.#freshSeed(),
+      `hunting for ${Math.round(times.budgetNs / 1e9)} s`,
+    );
+    const scope = nameScope(cell);
+    const logged = new Set<string | undefined>();
+    const slice: NightlyRunJob['slice'] = {
+      ...times,
+      turns: findTurnRecord(past, cell.id),
+      // A shard's later hunts continue its own record, which has moved on from the shared one.
+      turnOffset: this.runs.some((run) => run.cell === cell.id)
+        ? 0
+        : (shard.index - 1) / shard.count,
+      isKnown: (failure) => this.#memory.findReplay({ ...failure, scope }) !== undefined,
+      onFinding: (facts, content) => {
+        const finding = this.#memory.findName({ ...facts, scope });
+        const isShrunk = logged.has(facts.directory);
+        const needsReplay = isShrunk || this.#memory.findReplay({ ...facts, scope }) === undefined;
+        logged.add(facts.directory);
+        if (!isShrunk) this.#logRun(job, { ...facts, finding }, 0);
+        if (needsReplay && content !== undefined)
+          this.#memory.logReplay(cell, { finding, scope }, content);
+      },
+      report: (line) => report(`${escapeToOneLine(line)}\n`),
+    };
+    return { ...job, slice };
+  }
+
+  /** Whether the finding of a run has a replay from an earlier nightly run, or from a hunt. */
+  #hasEarlierReplay(run: LoggedRun): boolean {
+    const replay = this.#memory.findReplay(run);
+    const isOwn =
+      replay?.night === this.#options.name &&
+      this.#plainRuns.some(({ cell }) => cell === replay.cell);
+    return replay !== undefined && !isOwn;
+  }
+
   /** Estimates a job's duration from the longest similar run or its configured duration. */
   #estimateJobSeconds({ cell, purpose }: Pick<NightlyRunJob, 'cell' | 'purpose'>): number {
     const isSimulated = cell.simulated !== undefined;
-    const known = this.runs
+    const known = (purpose === 'replay' ? this.runs : this.#plainRuns)
       .filter((run) => run.purpose === purpose && (run.seeds !== undefined) === isSimulated)
       .map(({ seconds }) => seconds);
     return Math.max(purpose === 'search' ? estimateRunSeconds(cell) : 0, ...known);
@@ -131,14 +250,14 @@ export class NightlyScheduler {
 
   async #chooseNextJob(): Promise<NightlyRunJob | undefined> {
     const { log, name, simulatedSeeds, versionOf } = this.#options;
-    const combinations = this.#activeCombinations();
+    const combinations = this.#activeCombinations().filter(({ hunt }) => hunt === undefined);
     if (combinations.length === 0) return undefined;
     const urgent =
       this.#pendingRetryJob(combinations) ?? (await this.#nextReproductionJob(combinations));
     if (urgent !== undefined) return urgent;
     const current = this.runs;
     const count = (purpose: LoggedRun['purpose']): number =>
-      current.filter((run) => run.purpose === purpose).length;
+      this.#plainRuns.filter((run) => run.purpose === purpose).length;
     const fresh = this.#freshSeed();
     const isDue = isSelfTestDue(count('search'), count('control'));
     const control = isDue ? this.#nextSelfTestJob(combinations) : undefined;
@@ -147,7 +266,10 @@ export class NightlyScheduler {
       (cell) =>
         cell.simulated === undefined || nextSeedRange(cell, simulatedSeeds, current) !== undefined,
     );
-    const chosen = chooseNextRun(open, log.runs, { night: name, versionOf, fresh });
+    const replayed = this.tracked.filter(({ replay }) => replay !== undefined);
+    const hasReplay = ({ night, finding = '' }: LoggedRun): boolean =>
+      replayed.some(({ names }) => names.get(night)?.has(finding));
+    const chosen = chooseNextRun(open, log.runs, { night: name, versionOf, fresh, hasReplay });
     if (chosen === undefined) return undefined;
     const { cell, seed, why } = chosen;
     const range = cell.simulated && nextSeedRange(cell, simulatedSeeds, current);
@@ -194,14 +316,15 @@ export class NightlyScheduler {
   #nextSelfTestJob(combinations: readonly Combination[]): NightlyRunJob | undefined {
     const seed = this.#freshSeed();
     const { log, name } = this.#options;
-    const searches = this.runs.filter(({ purpose }) => purpose === 'search');
+    const searches = this.#plainRuns.filter(({ purpose }) => purpose === 'search');
     const byCell = Map.groupBy(searches, ({ cell }) => cell);
     const has = ({ id }: Combination, isSuch: (run: LoggedRun) => boolean): boolean =>
       byCell.get(id)?.some(isSuch) === true;
     // A target with a finding would fail with any bug.
-    const failing = combinations.filter((cell) =>
-      has(cell, ({ finding }) => finding !== undefined),
+    const found = new Set(
+      groupRunsByFinding(this.runs).flatMap(({ runs }) => runs.map(({ cell }) => cell)),
     );
+    const failing = this.#options.combinations.filter(({ id }) => found.has(id));
     const wasSimulated = searches.at(-1)?.seeds !== undefined;
     const candidates = combinations.filter(
       (cell) =>
@@ -226,7 +349,9 @@ export class NightlyScheduler {
     if (spentS > REPRODUCTION_BUDGET_SHARE * budgetS) return undefined;
     if (this.#isBudgetNeededForFirstRuns(combinations)) return undefined;
     for (const { name: finding, runs } of groupRunsByFinding(this.runs)) {
-      const cell = combinations.find(({ id }) => id === runs[0]?.cell);
+      const [run] = runs;
+      const cell = combinations.find(({ id }) => id === run?.cell);
+      if (run === undefined || this.#hasEarlierReplay(run)) continue;
       // Simulated findings are deterministic and need no attempts.
       if (cell === undefined || cell.simulated !== undefined) continue;
       const mayMinimize = spentS <= FAULT_MINIMIZATION_BUDGET_SHARE * budgetS;
@@ -251,7 +376,8 @@ export class NightlyScheduler {
     const { report, signal } = this.#options;
     report(`${job.cell.id}   ${job.why}\n`);
     const first = await this.#runJobOnce(job, { isLast: false });
-    if (first === undefined || didRunTestStore(first.exit)) return;
+    // A replay may be outdated, which says nothing about the other jobs of its target.
+    if (first === undefined || didRunTestStore(first.exit) || job.purpose === 'replay') return;
     if (this.#abortReason !== undefined || signal.aborted) return;
     report('  the run failed before it could test the store; retrying\n');
     const second = await this.#runJobOnce(job, { isLast: true });
@@ -265,8 +391,8 @@ export class NightlyScheduler {
     job: NightlyRunJob,
     { isLast }: { readonly isLast: boolean },
   ): Promise<LoggedRun | undefined> {
-    const { cell, seed, purpose, marks } = job;
-    const { log, name, versionOf, buildOf, report, runJob, signal } = this.#options;
+    const { cell } = job;
+    const { report, runJob, signal } = this.#options;
     const { facts, seconds, writeError, notes = [] } = await runJob(job, signal);
     for (const note of notes) report(`${note}\n`);
     const { exit, finding = facts.otherFinding?.finding, excused, directory } = facts;
@@ -276,6 +402,23 @@ export class NightlyScheduler {
       report(`  interrupted without a finding${directory === undefined ? '' : `: ${directory}`}\n`);
       return undefined;
     }
+    const abandoned = isLast && !didRunTestStore(exit) ? { abandoned: cell.target } : {};
+    const run = this.#logRun(job, { ...facts, ...abandoned }, seconds);
+    const found = finding === undefined ? '' : `: ${finding}`;
+    report(`  exit ${exit ?? 'unknown'} after ${seconds.toFixed(0)} s${found}\n`);
+    this.#abortReason ??= writeError;
+    const isClean =
+      exit === EXIT.pass && excused === undefined && (cell.simulated ?? cell.hunt) === undefined;
+    if (isClean && directory !== undefined) await deletePassedRunLargeFiles(directory);
+    return run;
+  }
+
+  #logRun(
+    { cell, seed, purpose, marks }: NightlyRunJob,
+    facts: RunLogFields,
+    seconds: number,
+  ): LoggedRun {
+    const { log, name, versionOf, buildOf, commit } = this.#options;
     const digest = buildOf?.(cell);
     const run: LoggedRun = {
       type: 'run',
@@ -286,23 +429,19 @@ export class NightlyScheduler {
       at: new Date().toISOString(),
       seconds: Math.round(seconds * 10) / 10,
       version: versionOf(cell),
+      scope: nameScope(cell),
+      commit,
       ...(digest !== undefined && { build: { target: cell.target, digest } }),
       ...facts,
       ...marks,
-      ...(isLast && !didRunTestStore(exit) && { abandoned: cell.target }),
     };
     log.add(run);
-    const found = finding === undefined ? '' : `: ${finding}`;
-    report(`  exit ${exit ?? 'unknown'} after ${seconds.toFixed(0)} s${found}\n`);
-    this.#abortReason ??= writeError;
-    const isClean = exit === EXIT.pass && excused === undefined && cell.simulated === undefined;
-    if (isClean && directory !== undefined) await deletePassedRunLargeFiles(directory);
     return run;
   }
 }
 
 function countsAfterTargetChange(run: LoggedRun): boolean {
-  if (run.purpose !== 'control') return run.purpose === 'repeat' || run.exit !== EXIT.pass;
+  if (run.purpose !== 'control') return run.purpose !== 'search' || run.exit !== EXIT.pass;
   return run.abandoned !== undefined || isUnplantedStoreCrash(run);
 }
 

@@ -18,14 +18,14 @@ import {
 } from './simulated.ts';
 import { SIMULATED_WORKLOADS } from '../../sim/search/workloads.ts';
 import { namedWorkloads } from '../../../workloads/index.ts';
-import { listDrawableFaults } from '../hunt/drawable-faults.ts';
+import { listHuntCombinations } from './hunt-combinations.ts';
 import { DEFAULT_SURVIVED_FAULTS } from '../run/system.ts';
 import { loadExpectFlagFile } from '../run/expectations.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, requireOneOf } from '../run/flag-values.ts';
-import { addEngineLimits, readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
+import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
 import { listApplicablePlantedBugs, listSimulatedBugs } from './self-test-runs.ts';
-import { DEFAULT_RUN_FLAGS, listOptionsAffecting } from '../../lib/options/values.ts';
+import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
 import { addReplayOptions } from '../run/replay-file.ts';
 
 /** The configuration that applies if there is no configuration file. */
@@ -48,6 +48,8 @@ export interface ResolvedSuite {
   /** The configuration file; undefined for the default suite. */
   readonly file: string | undefined;
   readonly budgetNs: number;
+  /** See `SuiteConfig.build`. */
+  readonly build?: string | undefined;
   readonly combinations: readonly Combination[];
   /** Combinations that cannot be run, with the reason. */
   readonly skipped: readonly string[];
@@ -69,7 +71,6 @@ export async function readSuite(
     readonly config?: string;
     readonly budget?: string;
     readonly only?: string;
-    readonly dryRun?: boolean;
   },
   warn?: (text: string) => void,
 ): Promise<ResolvedSuite> {
@@ -112,13 +113,8 @@ export async function readSuite(
     if (run instanceof UserError) skipped.push(`${combination.id}: ${run.message}`);
     else {
       for (const warning of run.settingWarnings) warnings.add(warning);
-      const searches = suite.nemeses === undefined;
-      const limited = searches && flags.dryRun !== true ? await addEngineLimits(run, warn) : run;
-      combinations.push({
-        ...combination,
-        plantedBugs: listApplicablePlantedBugs(combination.options, run),
-        ...(searches && findDrawableFaults(combination.options, limited)),
-      });
+      const plantedBugs = listApplicablePlantedBugs(combination.options, run);
+      combinations.push({ ...combination, plantedBugs });
     }
   }
   if (combinations.length === 0) {
@@ -138,6 +134,9 @@ export async function readSuite(
       fix: `pass --budget ${Math.ceil((least * DESIRED_RUNS_PER_BUDGET) / 60)}m to fit several runs, or set a shorter duration`,
     });
   }
+  const { hunts, skipped: unhunted } = await listHuntCombinations(suite, combinations);
+  combinations.push(...hunts);
+  skipped.push(...unhunted);
   if (lacksSimulatedTarget(suite))
     skipped.push('simulated runs are skipped, because only the target raft can be simulated');
   const amountS = simulationSeconds(suite, budgetNs);
@@ -150,6 +149,7 @@ export async function readSuite(
     name,
     file,
     budgetNs,
+    build: suite.build,
     combinations: filterByName(combinations, only),
     skipped,
     warnings: [...warnings],
@@ -228,18 +228,6 @@ async function tryResolveRunConfig(
 
 export function toRunFlags(options: CombinationOptions): RunFlags {
   return { ...DEFAULT_RUN_FLAGS, ...(addReplayOptions(options) ?? options), seed: '0' };
-}
-
-/** Returns the faults for the search, unless the combination has none or restricts their plan. */
-function findDrawableFaults(
-  options: CombinationOptions,
-  run: RunConfig,
-): Pick<Combination, 'drawableFaults'> {
-  const nemesis = String(options['nemesis']);
-  const restricting = [...listOptionsAffecting('faults'), 'threshold'];
-  const isPlanned = restricting.some((name) => name !== 'nemesis' && name in options);
-  if (nemesis === 'none' || nemesis.includes(':') || isPlanned) return {};
-  return { drawableFaults: listDrawableFaults(run, nemesis, run.spares) };
 }
 
 /** Returns the target's default workload, and the default faults that it supports and survives. */

@@ -4,10 +4,60 @@ import { exitCodeName } from '../../report/index.ts';
 import { formatProgram } from '../../results/program.ts';
 import { clopperPearsonInterval } from '../../analysis/statistics/proportion.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import type { NightlyFinding, NightlyResult } from './result.ts';
+import { toneOfExit } from '../../report/text/exit.ts';
+import { formatCommit } from './commit.ts';
+import type { CombinationResult, NightlyFinding, NightlyResult } from './result.ts';
 
-export function describeFindingCount({ findings }: NightlyResult): string {
-  return findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding');
+/** Whether a run or a trial has passed. */
+function hasTestedAnything({ cells, hunts = [], reasons }: NightlyResult): boolean {
+  const hasPassedRun = ({ cell, runs }: CombinationResult): boolean => {
+    const failed = reasons.filter(({ subject }) => subject === cell);
+    // A retried run has no reason of its own, so the reasons also count the runs.
+    const counted = failed.find((one) => one.runs !== undefined)?.runs?.of ?? runs;
+    return (
+      counted >
+      failed.reduce(
+        (sum, one) => sum + (one.exit === EXIT.thresholdBroken ? 0 : (one.runs?.count ?? runs)),
+        0,
+      )
+    );
+  };
+  const plain = cells.filter(({ cell }) => !hunts.some((one) => one.cell === cell));
+  return hunts.some(({ trials }) => trials.passed > 0) || plain.some(hasPassedRun);
+}
+
+/** Returns a headline such as `2 findings (1 new, 1 recurring), 1 fixed`. */
+export function describeFindingCount(result: NightlyResult): string {
+  const { findings, absentFindings = [], cells, exit, blind } = result;
+  const count = (all: readonly { readonly state?: string }[], ...states: readonly string[]) =>
+    states.flatMap((state) => {
+      const { length } = all.filter((one) => one.state === state);
+      return length === 0
+        ? []
+        : `${length} ${state === 'open' ? 'not yet confirmed as fixed' : state}`;
+    });
+  const seen = count(findings, 'new', 'recurring').join(', ');
+  const withoutFinding =
+    cells.length === 0 && exit === EXIT.pass
+      ? 'nothing to do'
+      : !hasTestedAnything(result)
+        ? 'could not test'
+        : blind !== null
+          ? 'proved nothing'
+          : toneOfExit(exit) === 'doubt'
+            ? 'could not test everything'
+            : exit === EXIT.pass
+              ? 'nothing found'
+              : exitCodeName(exit);
+  const head =
+    findings.length === 0
+      ? withoutFinding
+      : plural(findings.length, 'finding') + (seen && ` (${seen})`);
+  return [head, ...count(absentFindings, 'fixed', 'open')].join(', ');
+}
+
+export function describeCommit({ commit }: NightlyResult): string | undefined {
+  return commit && `Commit ${formatCommit(commit)}.`;
 }
 
 export function describeNightlyTotals({ exit, seconds, cells: all }: NightlyResult): string {
@@ -93,6 +143,6 @@ export function describeReproduction(again: NightlyFinding['again']): string {
     : `Not reproduced in ${plural(runs, 'run')} ${how}${rest}:`;
 }
 
-function formatElapsedSeconds(seconds: number): string {
+export function formatElapsedSeconds(seconds: number): string {
   return seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
 }

@@ -18,6 +18,7 @@ import type { FindingDiagnosis } from '../../results/diagnosis.ts';
 import { nodeLogPath } from '../../results/paths.ts';
 import { type RunExitAndAnomalies, summarizeRun } from './summarize-run.ts';
 
+export const CRASH_FINDING = 'a node crashed';
 const FATAL_LINE_LENGTH_MAX = 120;
 const QUOTED_LINES_MAX = 3;
 
@@ -176,7 +177,7 @@ export function buildCrashSignature(target: string, fatalLine: string = ''): str
     .replaceAll(/\/gong-[\dA-Za-z]{6}\b/g, '/gong-#') // a temporary directory
     .replaceAll(/0x[\da-f]+|\d+/gi, '#')
     .trim();
-  return `${target}: a node crashed${pattern === '' ? '' : `: ${pattern.slice(0, FATAL_LINE_LENGTH_MAX)}`}`;
+  return `${target}: ${CRASH_FINDING}${pattern === '' ? '' : `: ${pattern.slice(0, FATAL_LINE_LENGTH_MAX)}`}`;
 }
 
 /** @returns undefined if the run left no directory, or the directory was removed */

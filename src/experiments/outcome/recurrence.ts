@@ -1,5 +1,5 @@
 import { ANOMALY_KINDS, type AnomalyKind } from '../../contracts/anomaly.ts';
-import type { FailureKind, NamedFailure } from './failure-name.ts';
+import { CRASH_FINDING, type FailureKind, type NamedFailure } from './failure-name.ts';
 
 /** The possible causes of each symptom. One defect can appear as either in different runs. */
 export const CAUSES_BY_SYMPTOM: Partial<Record<FailureKind, readonly AnomalyKind[]>> = {
@@ -10,9 +10,24 @@ export const CAUSES_BY_SYMPTOM: Partial<Record<FailureKind, readonly AnomalyKind
 /** Whether a repeat showed its finding again, only a finding of another kind, or neither. */
 export type Recurrence = 'recurred' | 'other-finding' | 'absent';
 
+/** The name of a finding, and its kind. Older logs and replay files lack the kind. */
+export interface FindingIdentity {
+  readonly finding: string;
+  readonly kind?: FailureKind | undefined;
+}
+
+/** Violations are the same finding in any workload. Crashes must have the same fatal line. */
+export function isSameFinding(one: FindingIdentity, other: FindingIdentity): boolean {
+  if (one.kind === undefined || other.kind === undefined) return one.finding === other.finding;
+  const readCause = ({ finding }: FindingIdentity): string =>
+    finding.slice(finding.indexOf(CRASH_FINDING));
+  if (one.kind === 'crash' && other.kind === 'crash') return readCause(one) === readCause(other);
+  return mayStandFor(one.kind, other.kind) || mayStandFor(other.kind, one.kind);
+}
+
 /** Returns the kind that the repeats of a failed run must show. */
 export function kindToReproduce(failures: readonly NamedFailure[]): FailureKind | undefined {
-  return dropExplainedSymptoms(failures)[0]?.kind;
+  return listDistinctFailures(failures)[0]?.kind;
 }
 
 /**
@@ -23,7 +38,7 @@ export function judgeRepeat(
   wanted: FailureKind | undefined,
   failures: readonly NamedFailure[],
 ): { readonly recurrence: Recurrence; readonly other: NamedFailure | undefined } {
-  const shown = dropExplainedSymptoms(failures);
+  const shown = listDistinctFailures(failures);
   const isWanted = ({ kind }: NamedFailure): boolean =>
     wanted !== undefined && (mayStandFor(kind, wanted) || mayStandFor(wanted, kind));
   // As in a search, the lesser violations of a run are not findings of their own.
@@ -40,7 +55,7 @@ export function mayStandFor(kind: FailureKind, definite: FailureKind): boolean {
 }
 
 /** Otherwise a stale read and a lost write would match through the symptom that both cause. */
-function dropExplainedSymptoms(failures: readonly NamedFailure[]): readonly NamedFailure[] {
+export function listDistinctFailures(failures: readonly NamedFailure[]): readonly NamedFailure[] {
   const isShown = (cause: AnomalyKind): boolean => failures.some(({ kind }) => kind === cause);
   return failures.filter(({ kind }) => CAUSES_BY_SYMPTOM[kind]?.some(isShown) !== true);
 }

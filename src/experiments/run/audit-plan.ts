@@ -3,7 +3,7 @@ import type { FaultEffect } from '../../contracts/fault-effects.ts';
 import type { AuditPlan } from '../../harness/audit.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { AuditOmission, AuditStep } from '../../results/audit.ts';
-import type { KnownViolationEntry } from '../../results/expectations.ts';
+import { coversWorkload, type KnownViolationEntry } from '../../results/expectations.ts';
 import { listDrawableFaults } from '../hunt/drawable-faults.ts';
 import type { DrawableFault } from '../hunt/schedules.ts';
 import { documentedAnomalies } from './documented-anomalies.ts';
@@ -46,8 +46,10 @@ export function planAudit(
     const omitted = (['change-leader', 'restart'] as const).map((step) => ({ step, why }));
     return { isolation: undefined, restart: undefined, omitted, hasWeakReads };
   }
-  const names = new Set(sharing.map((one) => one.workload.name));
-  const own = known.filter((one) => one.target === target.name && names.has(one.workload));
+  const names = sharing.map((one) => one.workload.name);
+  const own = known.filter(
+    (one) => one.target === target.name && names.some((name) => coversWorkload(one, name)),
+  );
   const findExcuse: ExcuseFinder = (fault) => {
     const isActivated = (faults: readonly string[] | undefined): boolean =>
       faults !== undefined && wasFaultInjected(faults, [fault]);

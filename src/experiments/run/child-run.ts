@@ -85,6 +85,12 @@ export function describeFirstError({
   return `${first.code}  ${escapeToOneLine(headline)}`;
 }
 
+/** The user never sees the output of a child, so its error must include the cause, such as the last line of a node's log. */
+export function explainFirstError(run: Pick<ChildRunResult, 'errors'>): string | undefined {
+  const [cause] = run.errors[0]?.why.split('\n') ?? [];
+  return cause === undefined ? undefined : `${describeFirstError(run)}: ${escapeToOneLine(cause)}`;
+}
+
 /** A target file runs in the child and may send messages of its own. */
 function isRunError(message: unknown): message is HarnessErrorRecord {
   const { code, what } = (message ?? {}) as Partial<HarnessErrorRecord>;

@@ -5,10 +5,11 @@ import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
 import type { Target } from '../../contracts/target.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { warnOfEntriesWithoutKinds } from '../../report/known-failures.ts';
-import type {
-  KnownViolationResult,
-  KnownViolationsReport,
-  KnownViolationEntry,
+import {
+  coversWorkload,
+  type KnownViolationResult,
+  type KnownViolationsReport,
+  type KnownViolationEntry,
 } from '../../results/expectations.ts';
 import { readTextFile } from '../../results/text-file.ts';
 import { findFaultOrEffectProblem } from './documented-anomalies.ts';
@@ -240,7 +241,7 @@ export function excuseKnownViolations(
   const { target, workload, today } = run;
   const context = { verdict, faults };
   const isComplete = verdict !== undefined && verdict.keys.unknown === 0;
-  const own = entries.filter((each) => each.target === target && each.workload === workload);
+  const own = entries.filter((each) => each.target === target && coversWorkload(each, workload));
   const applied = own.map((expectation): KnownViolationResult => {
     const [excuse, isExpired] = [toExcuse(expectation), today > expectation.expires];
     // No history is weakened for an expired entry.

@@ -36,7 +36,8 @@ const [PROMISE, WORKLOAD_FILE] = ["the target's promise", 'the workload file'];
 export async function findMeasuredReplay(flags: GivenOptions): Promise<MeasuredReplay | undefined> {
   const { schedule } = flags;
   if (schedule === undefined) return undefined;
-  const { passesToConfirm, terms } = readReplayFile(schedule) ?? {};
+  const { reproduction, terms } = readReplayFile(schedule) ?? {};
+  const passesToConfirm = reproduction?.passesToConfirm;
   if (passesToConfirm === undefined) return undefined;
   const measured = pickTestOptions(addImpliedOptions({ schedule }));
   const given = pickTestOptions(flags);
@@ -50,7 +51,11 @@ export async function findMeasuredReplay(flags: GivenOptions): Promise<MeasuredR
   };
 }
 
-function compareTerms(before: Manifest['terms'], now: Manifest['terms']): string | undefined {
+/** Names the part of the terms that has changed, if one has. */
+export function compareTerms(
+  before: Manifest['terms'],
+  now: Manifest['terms'],
+): string | undefined {
   if (before === undefined) return undefined;
   for (const [workload, { promise, workloadFile }] of Object.entries(now ?? {})) {
     if (workloadFile !== before[workload]?.workloadFile) return WORKLOAD_FILE;

@@ -1,4 +1,5 @@
 /** Reads the configuration of a run of several workloads: `--workload register,txn,set`. */
+import { coversWorkload } from '../../results/expectations.ts';
 import { namedWorkloads } from '../../../workloads/index.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 import { defined } from '../../lib/assert.ts';
@@ -150,7 +151,7 @@ export async function combineWorkloads(
   const workloads = configs.map((config, i): RunConfig => {
     const { load, workload, audit: own } = config;
     const isKnownToFail = known.some(
-      (one) => one.target === target.name && one.workload === workload.name,
+      (one) => one.target === target.name && coversWorkload(one, workload.name),
     );
     return {
       ...config,

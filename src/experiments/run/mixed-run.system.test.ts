@@ -110,7 +110,7 @@ test('a trial of several workloads names the one that failed, and its copy is co
   });
   expect(result.failures?.[0]?.workload).toBe('counter');
 
-  const location = { resultsDir: join(project.root, 'results'), isLatest: true };
+  const location = { resultsDir: join(project.root, 'results'), suite: 'hunt', isLatest: true };
   const copy = await copyTrial(trial, defined(result.record, 'no record'), location);
   rmSync(directory, { recursive: true });
   await writeTrialReports(trial, copy, false);

@@ -97,7 +97,7 @@ test('every option of a suite survives it', () =>
     expect(combinations.map((one) => one.options)).toEqual([all]);
   }));
 
-test('a suite with overlapping faults also runs without faults, and draws no schedules', async () => {
+test('a suite with overlapping faults also runs without faults, and does not hunt', async () => {
   const options = {
     faultsAtOnce: 2,
     faultDuration: '1..3s',
@@ -105,10 +105,11 @@ test('a suite with overlapping faults also runs without faults, and draws no sch
     progressTimeout: '9s',
   };
   writeSuite({ options, simulated: false });
-  const [calm, faulty] = (await readSuite(undefined, { config: file })).combinations;
+  const { combinations } = await readSuite(undefined, { config: file });
+  const [calm, faulty] = combinations;
   expect(calm?.options).toMatchObject({ nemesis: 'none', sessions: true, progressTimeout: '9s' });
   expect(faulty?.options).toMatchObject({ faultsAtOnce: '2', faultDuration: '1..3s' });
-  expect(faulty?.drawableFaults).toBeUndefined();
+  expect(combinations.filter(({ hunt }) => hunt !== undefined)).toEqual([]);
 });
 
 test.each(listOptionsAffecting('faults'))(

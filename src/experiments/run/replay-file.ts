@@ -12,6 +12,7 @@ import {
   omitOptions,
   mergeOptions,
 } from '../../lib/options/values.ts';
+import type { FindingIdentity } from '../outcome/recurrence.ts';
 import { namesRunningCluster } from './endpoints-flag.ts';
 import { REMOTE_OPTION_NAMES } from './remote-flags.ts';
 import type { Manifest } from '../../results/manifest.ts';
@@ -36,7 +37,18 @@ const OPTIONS_SCHEMA = z.strictObject(
 );
 const REPLAY_FILE_SCHEMA = z.looseObject({
   options: z.unknown().refine((value) => value !== undefined),
-  reproduction: z.object({ passesToConfirm: z.number() }).optional().catch(undefined),
+  finding: z.string().optional().catch(undefined),
+  kind: z.string().optional().catch(undefined),
+  reproduction: z
+    .object({
+      passesToConfirm: z.number(),
+      runs: z.int().min(0).catch(0),
+      failed: z.int().min(0).catch(0),
+      otherFindings: z.int().min(0).catch(0),
+    })
+    .refine(({ runs, failed }) => failed <= runs)
+    .optional()
+    .catch(undefined),
   terms: z
     .record(z.string(), z.object({ promise: z.string(), workloadFile: z.string().optional() }))
     .optional()
@@ -48,8 +60,11 @@ export const TRIAL_FILE_NAME = 'trial.json';
 
 export interface ReplayFile {
   readonly options: ReplayOptions;
-  /** The number of consecutive passes that would confirm a fix, if the hunt measured it. */
-  readonly passesToConfirm: number | undefined;
+  readonly finding: FindingIdentity | undefined;
+  /** The measured runs, and the consecutive passes that would confirm a fix. Undefined if none of the runs failed. */
+  readonly reproduction:
+    | Readonly<Record<'passesToConfirm' | 'runs' | 'failed' | 'otherFindings', number>>
+    | undefined;
   /** Those of the run with the finding. Older files have none. */
   readonly terms: Manifest['terms'];
 }
@@ -76,7 +91,11 @@ export function readReplayFile(schedule: string): ReplayFile | undefined {
   if (data !== undefined)
     return {
       options: data,
-      passesToConfirm: file.reproduction?.passesToConfirm,
+      finding:
+        file.finding === undefined
+          ? undefined
+          : { finding: file.finding, kind: file.kind as FindingIdentity['kind'] },
+      reproduction: file.reproduction,
       terms: file.terms,
     };
   const [issue] = error.issues;

@@ -124,7 +124,7 @@ export function toSchedule(injected: readonly InjectedFault[], how: ConversionOp
   const { victims, lookUpShape, plan = [], firstStart } = how;
   const atSite = (fault: ScheduleEntry, hit: StoragePoint | undefined): ScheduleEntry =>
     hit === undefined ? fault : { ...fault, point: { site: hit.site, moment: hit.moment } };
-  const withRecovery = ({ recovery: _, ...fault }: ScheduleEntry, record: InjectedFault) => {
+  const withRecovery = ({ recovery: _planned, ...fault }: ScheduleEntry, record: InjectedFault) => {
     const recovery = readRecoveryCrashes(record);
     return { ...fault, ...(recovery && { recovery }) };
   };

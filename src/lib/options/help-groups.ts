@@ -16,7 +16,7 @@ const HELP_GROUPS: readonly HelpGroup[] = [
   {
     heading: 'Workload:',
     effects: ['load'],
-    names: ['readMode', 'readFrom', 'sessions', 'isolation', 'seed', 'untilFailure'],
+    names: ['readMode', 'readFrom', 'sessions', 'isolation', 'seed', 'untilFailure', 'bisect'],
   },
   {
     heading: 'Faults:',

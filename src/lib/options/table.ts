@@ -445,6 +445,13 @@ export const RUN_OPTIONS = {
     notIn: ['hunt', 'series', 'stale', 'bench'],
     help: 'repeat the run until it fails, at most this many times',
   },
+  bisect: {
+    value: '<commits>',
+    type: 'number',
+    affects: 'invocation',
+    notIn: ['hunt', 'series', 'stale', 'bench'],
+    help: 'make a replay the predicate of git bisect run over this many commits: exit with 0 (good), 1 (bad) or 125 (skip)',
+  },
   protocolChecks: {
     affects: 'checks',
     negatedHelp: 'do not check the roles and terms that the nodes report',

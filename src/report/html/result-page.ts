@@ -56,7 +56,7 @@ function renderBlock(block: Block): SafeHtml | undefined {
         ),
       );
     case 'command':
-      return escapedHtml`<div class="command"><code>${block.command}</code></div>`;
+      return escapedHtml`<div class="command"><code>${[block.command].flat().join('\n')}</code></div>`;
     case 'finding':
       return renderFindingBox(block.tone, block.title, block.content);
     case 'outcome':

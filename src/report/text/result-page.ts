@@ -49,7 +49,7 @@ function toTextLines(block: Block, tables: TableOptions): readonly string[] {
         statements.map((one, i) => (i === 0 ? label : '').padEnd(block.labelWidth) + escape(one)),
       );
     case 'command':
-      return [escape(block.command)];
+      return [block.command].flat().map(escape);
     case 'finding': {
       const lines = block.content.flatMap((one) => toTextLines(one, tables));
       return [escape(block.title), ...lines.map((line) => `  ${line}`)];
@@ -106,7 +106,7 @@ function toParagraphs(block: Block): readonly string[] {
         block.notes.map(([label, ...all]) => `${label}: ${all.map(textOf).join('; ')}`),
       );
     case 'command':
-      return [codeBlock([block.command], 'sh').join('\n')];
+      return [codeBlock([block.command].flat(), 'sh').join('\n')];
     case 'finding':
       return [`## ${escapeMarkdown(block.title)}`, ...block.content.flatMap(toParagraphs)];
     default:

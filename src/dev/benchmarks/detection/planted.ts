@@ -1,6 +1,6 @@
 // Hunts for planted bugs on real processes.
 // npm run bench:detection -- [SUITE|BUG…] [--budget 90s] [--seed N] [--seeds 3] [--gong FILE]
-//   [--draw N] [--shrink]
+//   [--draw N] [--shrink] [--nightly]
 import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
@@ -9,6 +9,7 @@ import { markdownTable } from '../../../report/markdown.ts';
 import { createTempDirectory, GONG_PROGRAM, ROOT } from '../../acceptance/gong.ts';
 import { type Detection, DetectionJournal } from './journal.ts';
 import { runHunt } from './run-hunt.ts';
+import { runNight } from './run-night.ts';
 import { DETECTION_SUITES, type DetectionSuite } from './suites.ts';
 
 const SHRINK_BUDGET = '3m';
@@ -24,6 +25,8 @@ const { values, positionals } = parseArgs({
     draw: { type: 'string' },
     // Shrinks each finding, and reports how often its replay fails.
     shrink: { type: 'boolean' },
+    // Runs the suite of `gong init` instead of `gong hunt`. Only for the Go stores.
+    nightly: { type: 'boolean' },
     // The `gong.mjs` of another version.
     gong: { type: 'string', default: GONG_PROGRAM },
   },
@@ -73,6 +76,19 @@ async function hunt(suite: DetectionSuite, bug: string, seed: string, env: NodeJ
   process.stderr.write(`${bug}  seed ${seed}  ${outcome}\n`);
 }
 
+async function huntAtNight(
+  suite: DetectionSuite,
+  bug: string,
+  seed: string,
+  env: NodeJS.ProcessEnv,
+) {
+  const flags = [...suite.plant(bug), '--budget', values.budget ?? suite.budget];
+  const findings = await runNight(flags, scratch.path, { id, env });
+  const found = findings.find(({ directory }) => hasFired(bug, directory)) ?? null;
+  journal.append({ suite: suite.name, bug, seed, found });
+  process.stderr.write(`${bug}  ${found ? `${found.seconds} s  ${found.name}` : 'not found'}\n`);
+}
+
 /** Prints the results, and returns the mean number of bugs that a seed found. */
 function report(
   { name: suite }: DetectionSuite,
@@ -114,7 +130,8 @@ for (const suite of DETECTION_SUITES) {
   const env = await suite.build(scratch.path, id);
   for (const seed of seeds) {
     for (const bug of bugs)
-      if (!journal.find({ suite: suite.name, bug, seed })) await hunt(suite, bug, seed, env);
+      if (!journal.find({ suite: suite.name, bug, seed }))
+        await (values.nightly ? huntAtNight : hunt)(suite, bug, seed, env);
   }
   const isWhole = bugs.length === suite.bugs.length;
   if (report(suite, bugs, seeds) < suite.foundMin && isWhole) process.exitCode = 1;

@@ -10,10 +10,17 @@ export interface GongConfig {
 export interface SuiteConfig {
   /** Values of `--target`, optionally with their own options. Default: `raft`. */
   readonly targets?: readonly (string | SuiteTarget)[] | undefined;
-  /** Values of `--workload`. Default: each target's default workload. */
+  /** Values of `--workload`. Default: each target's default workload, and all of its workloads in hunts. */
   readonly workloads?: readonly string[] | undefined;
   /** Values of `--nemesis`, such as `partition,pause`. Default: common supported faults. */
   readonly nemeses?: readonly string[] | undefined;
+  /**
+   * Whether at least half of the budget goes to hunts. Default: true, unless the suite has `nemeses`,
+   * a `threshold` or an option that plans the faults.
+   */
+  readonly hunt?: boolean | SuiteHunt | undefined;
+  /** The shell command that builds the store. Gong does not run it, but prints it in the commands for `git bisect`. */
+  readonly build?: string | undefined;
   /** Groups of `--set` settings to test. Default: `[{}]`, which changes no setting. */
   readonly settings?: readonly Readonly<Record<string, string | number>>[] | undefined;
   /** The options of `gong run` for every run. The default `duration` is from 10 to 30 s. */
@@ -25,6 +32,13 @@ export interface SuiteConfig {
    * hour takes minutes. Default: five times the budget.
    */
   readonly simulated?: string | false | undefined;
+}
+
+export interface SuiteHunt {
+  /** The faults of the hunts, as in `gong hunt --nemesis`. Default: all that the target survives, and in a running cluster those of `nemeses`. */
+  readonly nemesis?: string | undefined;
+  /** The number of trials that run at once. The default depends on the cores and the target. */
+  readonly jobs?: number | undefined;
 }
 
 export interface SuiteTarget {

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { UserError } from '../../../lib/user-error.ts';
 import { readAsUtf8 } from '../../../results/text-file.ts';
 import { loadModule } from '../../../lib/modules/load-module.ts';
+import { JOBS_MAX } from '../../hunt/jobs.ts';
 import type { GongConfig } from './config.ts';
 import { usageError } from '../../../lib/failure-message.ts';
 import { type OptionName, OPTION_SPECS, listOptionsIn } from '../../../lib/options/values.ts';
@@ -44,6 +45,11 @@ const target = z.strictObject({
   settings: settings.optional(),
 });
 
+const hunt = z.strictObject({
+  nemesis: nonEmptyString.optional(),
+  jobs: z.int().min(1).max(JOBS_MAX).optional(),
+});
+
 const suite = z.strictObject({
   targets: z
     .array(z.union([nonEmptyString, target]))
@@ -53,6 +59,11 @@ const suite = z.strictObject({
   nemeses: z.array(nonEmptyString).min(1).optional(),
   settings: settings.optional(),
   options: options.optional(),
+  hunt: z.union([z.boolean(), hunt]).optional(),
+  build: z
+    .string()
+    .regex(/^[^\n]+$/, 'expected a command on one line')
+    .optional(),
   budget: nonEmptyString.optional(),
   simulated: z.union([z.literal(false), nonEmptyString]).optional(),
 });
@@ -66,6 +77,7 @@ const CONFIG_PROPERTY_NAMES: readonly string[] = [
   'suites',
   ...Object.keys(suite.shape),
   ...Object.keys(target.shape),
+  ...Object.keys(hunt.shape),
   ...Object.keys(options.shape),
 ];
 /** The configuration file names, in order of precedence. */

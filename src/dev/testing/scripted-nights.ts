@@ -1,0 +1,115 @@
+import path from 'node:path';
+import { NO_TURNS, type TurnRecord } from '../../experiments/hunt/turn-record.ts';
+import type { Combination } from '../../experiments/nightly/combinations.ts';
+import type { NightlyRunJob } from '../../experiments/nightly/job.ts';
+import type { JobResult } from '../../experiments/nightly/run-job.ts';
+import { startOrResumeNightly } from '../../experiments/nightly/run-nightly.ts';
+import type { SavedNightlyRun } from '../../experiments/nightly/save.ts';
+import { SECOND } from '../../lib/duration.ts';
+
+const OPTIONS = { target: 'store', duration: '2s' };
+const COMBINATIONS: readonly Combination[] = [
+  { id: 'store register kill', target: 'store', options: OPTIONS },
+  {
+    id: 'store hunt',
+    target: 'store',
+    options: OPTIONS,
+    hunt: { workloads: undefined, jobs: undefined },
+  },
+];
+const SCENARIOS = ['a', 'b', 'c', 'd'];
+const RUN_SECONDS = 10;
+
+export interface NightScript {
+  readonly budgetS?: number;
+  readonly shard?: readonly [index: number, count: number];
+  /** One hexadecimal digit, which is repeated to form the id of the commit. */
+  readonly commit?: string;
+  /** The findings of the hunt, whose replays have failed in 5 of 10 runs. */
+  readonly found?: readonly {
+    readonly finding: string;
+    readonly kind: 'lost-write' | 'duplicate';
+  }[];
+  /** Whether a replay shows its finding. By default, it passes. */
+  readonly recurs?: (finding: string) => boolean;
+  /** The result of every job, instead of the above. */
+  readonly facts?: JobResult['facts'];
+  /** Called before each job. An error ends the night as a kill would. */
+  readonly beforeJob?: (job: NightlyRunJob) => void;
+}
+
+/** Runs a suite of one plain combination and one hunt. Each hunt gives one scenario a turn. */
+export function runScriptedNight(
+  resultsDir: string,
+  script: NightScript = {},
+): Promise<SavedNightlyRun> {
+  const { budgetS = 200, shard: [index, count] = [1, 1], commit = 'a' } = script;
+  return startOrResumeNightly({
+    suite: {
+      name: 's',
+      file: undefined,
+      budgetNs: budgetS * SECOND,
+      combinations: COMBINATIONS,
+      skipped: [],
+      build: 'make',
+    },
+    shard: { index, count },
+    resultsDir,
+    seed: undefined,
+    retentionMs: Infinity,
+    commit: { id: commit.repeat(40), hasChanges: false },
+    versionOf: () => 'v',
+    buildOf: () => 'v',
+    runJob: async (job) => {
+      script.beforeJob?.(job);
+      return script.facts === undefined
+        ? runJob(job, script, resultsDir)
+        : { facts: script.facts, seconds: RUN_SECONDS };
+    },
+    signal: new AbortController().signal,
+    report: () => {},
+  });
+}
+
+function runJob(
+  { slice, replay, seed }: NightlyRunJob,
+  { found = [], recurs }: NightScript,
+  resultsDir: string,
+): JobResult {
+  if (replay !== undefined) {
+    const { finding, kind } = replay.finding;
+    const facts = recurs?.(finding)
+      ? ({ exit: 1, finding, kind, replayed: 'recurred' } as const)
+      : ({ exit: 0, replayed: 'passed' } as const);
+    return { facts, seconds: RUN_SECONDS };
+  }
+  if (slice === undefined) return { facts: { exit: 0 }, seconds: RUN_SECONDS };
+  for (const one of found) {
+    const facts = { ...one, exit: 1, directory: path.join(resultsDir, `${seed}-${one.finding}`) };
+    const isKnown = slice.isKnown(one);
+    slice.onFinding(facts, { options: OPTIONS, terms: undefined, reproduction: null });
+    if (!isKnown)
+      slice.onFinding(facts, {
+        options: OPTIONS,
+        terms: undefined,
+        reproduction: { runs: 10, failed: 5 },
+      });
+  }
+  const hunt = {
+    trials: { passed: 1, failed: found.length, inconclusive: 0 },
+    turns: takeTurn(slice.turns ?? NO_TURNS, slice.turnOffset ?? 0),
+    subjects: { scenarios: SCENARIOS, faults: [], workloads: [] },
+    kept: [],
+  };
+  return { facts: { exit: 0, hunt }, seconds: slice.budgetNs / SECOND };
+}
+
+function takeTurn(turns: TurnRecord, offset: number): TurnRecord {
+  const untried = SCENARIOS.filter((name) => !(name in turns.scenarios));
+  const [name = 'a'] = untried.slice(Math.floor(offset * untried.length));
+  const now = new Date().toISOString();
+  return {
+    ...turns,
+    scenarios: { ...turns.scenarios, [name]: { count: 1, lastAt: now, testedAt: now } },
+  };
+}
