@@ -17,7 +17,7 @@ const RARITY_FACTOR = 10;
 const COMMON_COUNT_MIN = 6;
 /** Rare sites are many, so one of this many faults skips them. A random kill tests the others, but no error does. */
 const FREQUENT_FIRST_PERIOD = { crash: 4, error: 2 };
-/** This many errors hit the frequent sites first. A compaction often removes a torn write before a recovery reads it. */
+/** This many errors hit the most frequent write first. A compaction often removes a torn write before a recovery reads it. */
 const FIRST_FREQUENT_ERRORS = { shortWrite: 3, other: 1 };
 const WAIT_MS = { commit: 5_000, rare: 1_500, frequent: 300, any: 3_000, named: 10_000 };
 export const RECOVERY_WAIT_MS = 5_000;
@@ -105,8 +105,15 @@ export class SiteChooser {
     const atOnce = (trap: Trap): TrapStage => ({ trap, waitMs: WAIT_MS.frequent });
     const turn = this.#faults++;
     const firstErrors = FIRST_FREQUENT_ERRORS[action === 'short-write' ? 'shortWrite' : 'other'];
-    if (error !== undefined && !this.#hasEarlierRuns && turn < firstErrors)
-      return [atOnce(skipping(listPoints(rare))), atOnce(skipping(tested)), fallback];
+    if (error !== undefined && !this.#hasEarlierRuns && turn < firstErrors) {
+      // Naming the site excludes those that have not occurred yet, such as the first snapshot.
+      const [busiest] = frequentSites
+        .filter(({ site }) => site.startsWith('write ') && !avoided.includes(formatPoint({ site, moment: 'before' })))
+        .toSorted((a, b) => b.count - a.count);
+      const only = busiest && ({ site: busiest.site, moment: 'before' } as const);
+      const trap = { ...skipping(listPoints(rare)), only };
+      return [{ trap, waitMs: WAIT_MS.rare }, atOnce(skipping(tested)), fallback];
+    }
     const isTested = (one: string): boolean => this.#tested.has(one);
     const ofTestedSites = this.#listPointsOfTestedSites();
     const waitFor = (trap: Trap, wanted: readonly SiteUsage[], waitMs: number, unknown = false) => {

@@ -130,7 +130,7 @@ function defineQuickKind(
 
 const quickFaults = defineQuickKind('quick-faults', (fault) => !needsFilter(fault), {
   lengthNs: 22 * SECOND,
-  draw: (request, state) => (prefersScenarios(state) ? [] : drawDenseRounds(request)),
+  draw: (request, state) => (prefersScenarios(state) ? scenarioTrials : DENSE_TRIALS).draw(request, state),
 });
 const quickStorage = defineQuickKind('quick-storage', needsFilter, {
   lengthNs: 7 * SECOND,

@@ -120,6 +120,7 @@ export interface LoggedHunt {
 
 /** The contents of a replay file. */
 export interface ReplayContent extends Pick<ReplayFile, 'options' | 'terms'> {
+  readonly kind?: FailureKind | undefined;
   readonly reproduction?: ReproductionCounts | null;
 }
 
