@@ -88,7 +88,9 @@ export function drawLoad(
     least * mix.length,
     load === 'open' ? Math.max(...rates) : random.pick(rates),
   );
-  const most = OPEN_LOOP_THROUGHPUT_SHARE * (profile.measurements.okPerSecond ?? Infinity);
+  const { okPerSecond } = profile.measurements;
+  // The trials beside the calibration must neither overload the store nor lower the measured throughput.
+  const most = okPerSecond === undefined ? Math.min(...rates) : OPEN_LOOP_THROUGHPUT_SHARE * okPerSecond;
   const rate = Math.max(least, Math.min(wanted, Math.round(most)));
   return { concurrency: String(clients), rate: `${rate}/s` };
 }
