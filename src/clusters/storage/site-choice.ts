@@ -112,7 +112,7 @@ export class SiteChooser {
         .toSorted((a, b) => b.count - a.count);
       const only = busiest && ({ site: busiest.site, moment: 'before' } as const);
       const trap = { ...skipping(listPoints(rare)), only };
-      return [{ trap, waitMs: WAIT_MS.rare }, atOnce(skipping(tested)), fallback];
+      return [{ trap, waitMs: WAIT_MS.any }, atOnce(skipping(tested)), fallback];
     }
     const isTested = (one: string): boolean => this.#tested.has(one);
     const ofTestedSites = this.#listPointsOfTestedSites();

@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 /** A shorter time could fall between two trials, or into one fault that blocks the clients. */
 const MEASUREMENT_MS = 3_000;
-/** A further trial with an open loop needs about half a core. */
-const IDLE_CORES_MIN = 0.7;
+/** A further trial with an open loop needs up to half a core. */
+const IDLE_CORES_MIN = 0.4;
 
 /** Resolves when the machine has had room for another trial for a while, or when `signal` aborts. */
 export async function waitForIdleCores(signal: AbortSignal): Promise<void> {

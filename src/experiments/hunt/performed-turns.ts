@@ -5,12 +5,12 @@ import { judgeScenarioRounds, selectEffectiveFaults } from './tested.ts';
 import type { Trial, TrialResult } from './trial.ts';
 import type { PerformedTurn, TurnKey } from './turns.ts';
 
-/** Returns the turns of the scenarios and, in the quick pass, of the kinds of fault. */
+/** Returns the turns of the scenarios and of the kinds of fault. */
 export function listPlannedTurns(
   { rounds = [], faults }: Pick<Trial, 'rounds' | 'faults'>,
   cluster: { readonly isSingleNode: boolean },
 ): readonly TurnKey[] {
-  const kinds = new Set(rounds.includes(QUICK_ROUND) ? faults.map(({ kind }) => kind) : []);
+  const kinds = new Set(faults.map(({ kind }) => kind));
   return [
     ...rounds.flatMap((name) =>
       name === undefined || name === QUICK_ROUND ? [] : [scenarioKey(name, cluster)],

@@ -252,11 +252,9 @@ export function findDefaultJobLimits(config: RunConfig): JobLimits {
   if (!clusterKind.startsNodes || (sharesMachine && !usesAssignedResources(config)))
     return { min: 1, max: 1 };
   const isHeavy = clusterKind.isHeavy === true || config.target.isHeavy === true;
-  const cores = availableParallelism();
-  const limit = (jobs: number): number => Math.max(1, Math.min(JOBS_MAX, Math.floor(jobs)));
-  // A trial spends much of its time waiting for elections and restarts, so one more than the cores fits.
-  const min = limit(isHeavy ? cores / CORES_PER_HEAVY_JOB : cores + Number(cores > 1));
-  return { min, max: isHeavy ? min : limit(2 * cores) };
+  const cores = availableParallelism() / (isHeavy ? CORES_PER_HEAVY_JOB : 1);
+  const min = Math.max(1, Math.min(JOBS_MAX, Math.floor(cores)));
+  return { min, max: isHeavy ? min : Math.min(JOBS_MAX, 2 * min) };
 }
 
 /**

@@ -22,6 +22,8 @@ import type { TurnKey, Turns } from './turns.ts';
 export const QUICK: number = Infinity;
 /** Earlier hunts count towards this time. */
 const LATE_NS = 120 * SECOND;
+/** A trial of this length is worth its start and its checks. */
+const FILLED_NS = 22 * SECOND;
 
 /** The state of a hunt, as one kind of trial sees it. */
 export interface HuntState {
@@ -99,16 +101,8 @@ const deposedLeaders: TrialKind = {
     [drawScenarioRound(deposedLeader, request, { turn: 0, isPlain: true }) ?? []].flat(),
 };
 
-/**
- * The filter slows a store down and may keep it from starting, so the storage faults have their own trial.
- *
- * @param filler - the rounds that fill a trial up to a length that is worth its start and its checks
- */
-function defineQuickKind(
-  name: string,
-  isOwn: FaultPredicate,
-  filler: Pick<TrialKind, 'lengthNs' | 'draw'>,
-): TrialKind {
+/** The filter slows a store down and may keep it from starting, so the storage faults have their own trials. */
+function defineQuickKind(name: string, isOwn: FaultPredicate): TrialKind {
   return {
     name,
     lengthNs: 30 * SECOND,
@@ -116,30 +110,19 @@ function defineQuickKind(
     share: ({ means, turns, hasOwnTimes }) =>
       hasOwnTimes && listUntriedKinds(means, turns, isOwn).length > 0 ? QUICK : 0,
     findSubject: () => name,
-    draw(request, state) {
-      const rounds = drawQuickRounds(
-        listUntriedKinds(request.context, state.turns, isOwn),
-        request,
-      );
-      return request.isAwaited
-        ? rounds
-        : fillTrial(rounds, request, filler.lengthNs, (rest) => filler.draw(rest, state));
-    },
+    draw: (request, { turns }) => drawQuickRounds(listUntriedKinds(request.context, turns, isOwn), request),
   };
 }
 
-const quickFaults = defineQuickKind('quick-faults', (fault) => !needsFilter(fault), {
-  lengthNs: 22 * SECOND,
-  draw: (request, state) => (prefersScenarios(state) ? scenarioTrials : DENSE_TRIALS).draw(request, state),
-});
-const quickStorage = defineQuickKind('quick-storage', needsFilter, {
-  lengthNs: 7 * SECOND,
-  draw: (request, { scenarios }) =>
-    drawScenarioRounds(
-      scenarios.filter((one) => one === crashPoints),
-      request,
-    ),
-});
+const onceWithoutFilter = defineQuickKind('quick-faults', (fault) => !needsFilter(fault));
+const quickFaults: TrialKind = {
+  ...onceWithoutFilter,
+  draw(request, state) {
+    const rounds = onceWithoutFilter.draw(request, state);
+    const filler = prefersScenarios(state) ? scenarioTrials : DENSE_TRIALS;
+    return request.isAwaited ? rounds : fillTrial(rounds, request, FILLED_NS, (rest) => filler.draw(rest, state));
+  },
+};
 
 /** Scenarios share a trial only if they need the same load, and all or none of them need the filter. */
 function defineScenarioKind(
@@ -156,44 +139,42 @@ function defineScenarioKind(
   };
 }
 
-const awaitsSites = ({ turns }: HuntState): boolean =>
-  turns.isPending(['trials', quickStorage.name]);
+const hasHadTrial = ({ turns }: HuntState, name: string): boolean => turns.count(['trials', name]) > 0;
 
-/** The quick pass shows whether the store has any sites. Until then, such a kind only earns credit. */
-function defineSiteKind(...definition: Parameters<typeof defineScenarioKind>): TrialKind {
-  const kind = defineScenarioKind(...definition);
-  return {
-    ...kind,
-    draw: (request, state) => (awaitsSites(state) ? [] : kind.draw(request, state)),
-  };
-}
-
-export const STORAGE_TRIALS: TrialKind = defineSiteKind(
+export const STORAGE_TRIALS: TrialKind = defineScenarioKind(
   {
     name: 'storage',
     lengthNs: 20 * SECOND,
     purpose: 'writes',
-    share: (state) => (state.hasUntestedSites || awaitsSites(state) ? 35 : 12),
+    share: (state) => (!hasHadTrial(state, 'storage') ? QUICK : state.hasUntestedSites ? 30 : 12),
   },
   isStorage,
 );
 
-const diskTrials = defineSiteKind(
+const diskTrials = defineScenarioKind(
   {
     name: 'disk-errors',
-    lengthNs: 14 * SECOND,
+    lengthNs: 8 * SECOND,
     purpose: 'any',
-    share: (state) => (hasUntried(state, isDisk) ? 15 : 6),
+    share: (state) => (hasHadTrial(state, 'disk-errors') ? 6 : QUICK),
   },
   isDisk,
 );
+
+const onceWithFilter = defineQuickKind('quick-storage', needsFilter);
+/** Injects the storage faults that the first turns of their scenarios have left out. */
+const quickStorage: TrialKind = {
+  ...onceWithFilter,
+  share: (state) =>
+    [diskTrials, STORAGE_TRIALS].some((one) => one.share(state) === QUICK) ? 0 : onceWithFilter.share(state),
+};
 
 const writingTrials = defineScenarioKind(
   {
     name: 'writes',
     lengthNs: 24 * SECOND,
     purpose: 'writes',
-    share: (state) => (state.means.hasLeader && hasUntried(state, isWriting) ? 30 : 10),
+    share: (state) => (state.means.hasLeader && hasUntried(state, isWriting) ? 40 : 10),
   },
   isWriting,
 );
@@ -238,18 +219,18 @@ function onSingleNode(kind: TrialKind, firstShare: number): TrialKind {
     notBeforeNs: LATE_NS,
     isSingleNode: true,
     share: (state) =>
-      kind.share(state) === 0 ? 0 : state.turns.count(['trials', name]) === 0 ? firstShare : 4,
+      kind.share(state) === 0 ? 0 : hasHadTrial(state, name) ? 4 : firstShare,
   };
 }
 
 export const TRIAL_KINDS: readonly TrialKind[] = [
   deposedLeaders,
   quickFaults,
+  diskTrials,
+  STORAGE_TRIALS,
   quickStorage,
   scenarioTrials,
-  STORAGE_TRIALS,
   writingTrials,
-  diskTrials,
   DENSE_TRIALS,
   contendedTrials,
   onSingleNode(STORAGE_TRIALS, 40),

@@ -180,8 +180,8 @@ export const diskErrors: HuntScenario = {
   findMissingMeans: requireFault(isSiteError, 'disk errors'),
   draw(schedule) {
     const shapes = [
-      ['io-error-all', 'short-write'],
-      ['short-write-all', 'no-space-all'],
+      ['short-write-all', 'io-error-all'],
+      ['short-write', 'no-space-all'],
       ['io-error', 'short-write'],
       ['io-error-all', 'no-space'],
     ];
