@@ -31,7 +31,7 @@ const APPENDING_NS_MIN = 300 * MILLISECOND;
 /** A fault waits this long for the store to serve again after the previous one, so that a stall can show. */
 const STARTUP_NS_MAX = 40 * SECOND;
 /** The expected time for which a fault waits for its site, and for the sites of the recovery. */
-const SITE_WAIT_NS = 700 * MILLISECOND;
+const SITE_WAIT_NS = 1_500 * MILLISECOND;
 const CRASHES_PER_TURN = 3;
 /** An isolation that provokes sites lasts for this many writes, within these limits. */
 const PROVOCATION = { writes: 700, leastNs: 600 * MILLISECOND, mostNs: 4 * SECOND, lane: 1 };
@@ -79,7 +79,7 @@ export function addStorageFault(
   if (!isAtSite(fault)) schedule.atNs += WRITING_NS * schedule.vary(1, 0, 1.5);
   const durationNs = isCrashPoint(fault) || isPower(fault) ? CRASH_NS : FAULT_NS;
   schedule.addAfterWrite(toChoice(schedule.context, fault), durationNs, STARTUP_NS_MAX);
-  schedule.expectExtension(startupNs / 2 + (isAtSite(fault) ? SITE_WAIT_NS : 0));
+  schedule.expectExtension(startupNs + (isAtSite(fault) ? SITE_WAIT_NS : 0));
   if (fault.shape.startsWith('short-write')) {
     schedule.atNs += Math.max(APPENDING_NS_MIN, failoverNs);
     schedule.add(schedule.find([isKill], 'all'), CRASH_NS, { on: 'write', waitNs: STARTUP_NS_MAX });
