@@ -108,7 +108,10 @@ export class SiteChooser {
     if (error !== undefined && !this.#hasEarlierRuns && turn < firstErrors) {
       // Naming the site excludes those that have not occurred yet, such as the first snapshot.
       const [busiest] = frequentSites
-        .filter(({ site }) => site.startsWith('write ') && !avoided.includes(formatPoint({ site, moment: 'before' })))
+        .filter(
+          ({ site }) =>
+            site.startsWith('write ') && !avoided.includes(formatPoint({ site, moment: 'before' })),
+        )
         .toSorted((a, b) => b.count - a.count);
       const only = busiest && ({ site: busiest.site, moment: 'before' } as const);
       const trap = { ...skipping(listPoints(rare)), only };

@@ -17,8 +17,11 @@ test.each(['1', '2', '3'])(
   'with the seed %s, the quick pass has every kind of fault, and deposes a leader in each read mode',
   async (seed) => {
     const { trials } = await planHunt(RAFT, { seed, trialsMax: 10 });
-    const quick = trials.filter(isQuick);
-    expect(trials.slice(0, quick.length)).toEqual(quick);
+    const quick = trials.slice(0, trials.findIndex(({ kind }) => kind === 'storage') + 1);
+    expect(quick.filter((one) => !isQuick(one)).map(({ kind }) => kind)).toEqual([
+      'disk-errors',
+      'storage',
+    ]);
     const { clusters } = await resolveSearchSpace({
       options: RAFT,
       nemesis: undefined,

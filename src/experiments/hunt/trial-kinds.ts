@@ -110,7 +110,8 @@ function defineQuickKind(name: string, isOwn: FaultPredicate): TrialKind {
     share: ({ means, turns, hasOwnTimes }) =>
       hasOwnTimes && listUntriedKinds(means, turns, isOwn).length > 0 ? QUICK : 0,
     findSubject: () => name,
-    draw: (request, { turns }) => drawQuickRounds(listUntriedKinds(request.context, turns, isOwn), request),
+    draw: (request, { turns }) =>
+      drawQuickRounds(listUntriedKinds(request.context, turns, isOwn), request),
   };
 }
 
@@ -120,7 +121,9 @@ const quickFaults: TrialKind = {
   draw(request, state) {
     const rounds = onceWithoutFilter.draw(request, state);
     const filler = prefersScenarios(state) ? scenarioTrials : DENSE_TRIALS;
-    return request.isAwaited ? rounds : fillTrial(rounds, request, FILLED_NS, (rest) => filler.draw(rest, state));
+    return request.isAwaited
+      ? rounds
+      : fillTrial(rounds, request, FILLED_NS, (rest) => filler.draw(rest, state));
   },
 };
 
@@ -139,7 +142,8 @@ function defineScenarioKind(
   };
 }
 
-const hasHadTrial = ({ turns }: HuntState, name: string): boolean => turns.count(['trials', name]) > 0;
+const hasHadTrial = ({ turns }: HuntState, name: string): boolean =>
+  turns.count(['trials', name]) > 0;
 
 export const STORAGE_TRIALS: TrialKind = defineScenarioKind(
   {
@@ -166,7 +170,9 @@ const onceWithFilter = defineQuickKind('quick-storage', needsFilter);
 const quickStorage: TrialKind = {
   ...onceWithFilter,
   share: (state) =>
-    [diskTrials, STORAGE_TRIALS].some((one) => one.share(state) === QUICK) ? 0 : onceWithFilter.share(state),
+    [diskTrials, STORAGE_TRIALS].some((one) => one.share(state) === QUICK)
+      ? 0
+      : onceWithFilter.share(state),
 };
 
 const writingTrials = defineScenarioKind(
@@ -218,8 +224,7 @@ function onSingleNode(kind: TrialKind, firstShare: number): TrialKind {
     name,
     notBeforeNs: LATE_NS,
     isSingleNode: true,
-    share: (state) =>
-      kind.share(state) === 0 ? 0 : hasHadTrial(state, name) ? 4 : firstShare,
+    share: (state) => (kind.share(state) === 0 ? 0 : hasHadTrial(state, name) ? 4 : firstShare),
   };
 }
 

@@ -90,7 +90,8 @@ export function drawLoad(
   );
   const { okPerSecond } = profile.measurements;
   // The trials beside the calibration must neither overload the store nor lower the measured throughput.
-  const most = okPerSecond === undefined ? Math.min(...rates) : OPEN_LOOP_THROUGHPUT_SHARE * okPerSecond;
+  const most =
+    okPerSecond === undefined ? Math.min(...rates) : OPEN_LOOP_THROUGHPUT_SHARE * okPerSecond;
   const rate = Math.max(least, Math.min(wanted, Math.round(most)));
   return { concurrency: String(clients), rate: `${rate}/s` };
 }
