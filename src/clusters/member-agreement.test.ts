@@ -15,14 +15,14 @@ const toNodes = (digits: string): readonly NodeId[] => digits.split('').map((i) 
 function setUp(hearing = '12345') {
   const clock = new SimulatedClock();
   const known = new Map<string, MembershipConfig | undefined>();
-  const tell = (nodes: string, voters: string | undefined): void => {
+  const report = (nodes: string, voters: string | undefined): void => {
     for (const node of toNodes(nodes))
       known.set(
         node,
         voters === undefined ? undefined : { voters: toNodes(voters), outgoing: [], learners: [] },
       );
   };
-  tell('12345', '123');
+  report('12345', '123');
   const store = { hearing, refusing: '', asked: new Set<string>() };
   const admin: TargetAdmin = {
     members: async (url) => known.get(url.slice(-2)),
@@ -30,7 +30,7 @@ function setUp(hearing = '12345') {
       const digit = url.slice(-1);
       store.asked.add(digit);
       if (store.refusing.includes(digit)) return { type: 'refused', error: 'no quorum' };
-      tell(store.hearing + digit, voters.map((node) => node[1]).join(''));
+      report(store.hearing + digit, voters.map((node) => node[1]).join(''));
       return { type: 'done' };
     },
   };
@@ -43,7 +43,7 @@ function setUp(hearing = '12345') {
   return Object.assign(store, {
     clock,
     control,
-    tell,
+    report,
     change: async (voters: string) =>
       (await clock.drive(control.changeVoters(toNodes(voters)))).outcome.type,
     read: async () => {
@@ -56,7 +56,7 @@ function setUp(hearing = '12345') {
 
 test('a change passes over members that are down or refuse it, and over spares', async () => {
   const store = setUp('2345');
-  store.tell('1', undefined);
+  store.report('1', undefined);
   store.refusing = '2';
   expect(await store.change('1234')).toBe('done');
   expect([...store.asked]).toEqual(['2', '3']);
@@ -76,14 +76,14 @@ test.each([
 
 test('a change is done when a partitioned member has heard of it', async () => {
   const store = setUp('124');
-  void store.clock.sleep(5 * SECOND).then(() => store.tell('3', '1234'));
+  void store.clock.sleep(5 * SECOND).then(() => store.report('3', '1234'));
   expect(await store.change('1234')).toBe('done');
   expect(store.clock.now()).toBeGreaterThanOrEqual(5 * SECOND);
 });
 
 test('a new member that is down keeps a change from being done', async () => {
   const store = setUp('123');
-  store.tell('4', undefined);
+  store.report('4', undefined);
   expect(await store.change('1234')).toBe('unknown');
 });
 
@@ -93,7 +93,7 @@ test('removed nodes that still agree on the old members are ignored', async () =
   expect(await store.change('345')).toBe('done');
   expect(await store.read()).toBe('345');
   // With the two removed nodes, a member that has forgotten the change completes the old voters.
-  store.tell('3', '123');
+  store.report('3', '123');
   expect(await store.read()).toBe('345 disputed');
 });
 
@@ -101,7 +101,7 @@ test('outdated reports of removed nodes do not confirm their return', async () =
   const store = setUp('45');
   store.refusing = '12';
   expect(await store.change('45')).toBe('done');
-  store.tell('3', '123');
+  store.report('3', '123');
   store.refusing = '45';
   expect(await store.change('123')).toBe('refused');
   expect(await store.read()).toBe('45');
@@ -109,21 +109,21 @@ test('outdated reports of removed nodes do not confirm their return', async () =
 
 test('a spare that lists only itself is no cluster', async () => {
   const store = setUp();
-  store.tell('4', '4');
+  store.report('4', '4');
   expect(await store.read()).toBe('123');
-  store.tell('123', undefined);
+  store.report('123', undefined);
   expect(await store.read()).toBeUndefined();
 });
 
 test('a change that the store makes by itself is followed', async () => {
   const store = setUp();
-  store.tell('12', '12');
+  store.report('12', '12');
   expect(await store.read()).toBe('12');
 });
 
 test('voters that an operation has reported replace the known ones', async () => {
   const store = setUp();
-  store.tell('45', '45');
+  store.report('45', '45');
   store.control.recordVoters?.(toNodes('45'));
   expect(await store.read()).toBe('45');
 });

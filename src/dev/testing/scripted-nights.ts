@@ -1,8 +1,7 @@
 import path from 'node:path';
 import { NO_TURNS, type TurnRecord } from '../../experiments/hunt/turn-record.ts';
 import type { Combination } from '../../experiments/nightly/combinations.ts';
-import type { NightlyRunJob } from '../../experiments/nightly/job.ts';
-import type { JobResult } from '../../experiments/nightly/run-job.ts';
+import type { JobResult, NightlyRunJob } from '../../experiments/nightly/job.ts';
 import { startOrResumeNightly } from '../../experiments/nightly/run-nightly.ts';
 import type { SavedNightlyRun } from '../../experiments/nightly/save.ts';
 import { SECOND } from '../../lib/duration.ts';

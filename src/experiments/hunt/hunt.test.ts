@@ -494,7 +494,7 @@ test('contended trials that pass do not outweigh inconclusive trials with faults
     };
     return { ...result, exit: isContended === true ? 0 : 5 };
   };
-  const { exit, trials, reasons } = await hunt([0], { budgetNs: 1_600 * SECOND, observer, run });
+  const { exit, trials, reasons } = await hunt([0], { budgetNs: 4_000 * SECOND, observer, run });
   expect(trials.passed).toBeGreaterThan(0);
   expect(reasons[0]?.text).toContain(`apart from ${trials.passed} without faults`);
   expect(exit).toBe(5);

@@ -29,7 +29,10 @@ export function listPerformedTurns(
   cluster: { readonly isSingleNode: boolean },
 ): readonly PerformedTurn[] {
   const hasPassed = exit === EXIT.pass;
-  const started = (record?.faults ?? []).filter((one) => one.outcome !== 'skipped' && !one.isAudit);
+  // An operation that has declined its turn has a reason.
+  const started = (record?.faults ?? []).filter(
+    (one) => (one.outcome !== 'skipped' || one.reason !== undefined) && !one.isAudit,
+  );
   const effective = selectEffectiveFaults(started, record);
   const kinds = new Set([...trial.faults.slice(0, 1), ...started].map(({ kind }) => kind));
   return [

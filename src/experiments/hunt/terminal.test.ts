@@ -12,7 +12,7 @@ test('the terminal and the page count the same faults, including those of a fail
   const text = describeHuntResult(readHunt(directory).result, createDiscardingStream());
   expect(text).toMatch(/all trials +4 × kill[^]*passed faults +kill 2/);
   const page = await renderStoredHuntPage(directory);
-  expect(page).toMatch(/all trials: 4 × kill/);
+  expect(page).toMatch(/Faults injected: 4/);
   expect(page).toMatch(/>kill<.*>tested<.*in the failed trial 2; 2 /s);
 });
 

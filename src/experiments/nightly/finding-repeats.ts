@@ -26,7 +26,7 @@ import { type FailureKind, readOptionalRunRecord } from '../outcome/failure-name
 import { writeJson } from '../../results/atomic-file.ts';
 import { kindToReproduce } from '../outcome/recurrence.ts';
 import { listDecidingRuns } from './findings.ts';
-import type { ReproductionCommand } from './result.ts';
+import type { ReproductionCommand } from './finding-states.ts';
 import { assessRun } from './run-facts.ts';
 import type { NightlyRunJob } from './job.ts';
 import { listOptionsIn, pickOptions, replaceFaults } from '../../lib/options/values.ts';

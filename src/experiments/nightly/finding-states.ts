@@ -1,13 +1,19 @@
 import { shellQuote } from '../../lib/text.ts';
 import { countPassesToConfirm, estimateSeconds, MEASUREMENT_RUNS } from '../hunt/reproduce.ts';
+import type { ReproductionCounts } from '../hunt/shrink.ts';
 import type { Shard } from '../sweep/matrix.ts';
 import { type Bisection, planBisection } from './bisection.ts';
 import type { Combination } from './combinations.ts';
 import { isCommitId } from './commit.ts';
 import { hasTestedStore, type LoggedRun } from './log.ts';
 import { findReplayCombination, isOfShard, writeTrackedReplay } from './replays.ts';
-import type { ReproductionCommand } from './result.ts';
 import type { NightAndCommit, TrackedFinding } from './tracked-findings.ts';
+
+export interface ReproductionCommand extends ReproductionCounts {
+  readonly command: string;
+  /** The name of the attempt, such as `without faults`. */
+  readonly how: string;
+}
 
 /** The history of a finding that a nightly run has seen. */
 export interface FindingLife {

@@ -11,10 +11,9 @@ import { saveHunt } from '../hunt/save.ts';
 import { describeTrialLine } from '../hunt/terminal.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
 import type { Combination } from './combinations.ts';
-import type { HuntSlice, NightlyRunJob } from './job.ts';
+import type { HuntSlice, JobResult, NightlyRunJob } from './job.ts';
 import type { HuntSubjects, ReplayContent } from './log.ts';
 import type { RunLogFields } from './run-facts.ts';
-import type { JobResult } from './run-job.ts';
 
 /** Returns the options of `gong hunt` for a combination. Its trials choose their own duration. */
 export function toHuntChoices({ options, hunt }: Combination): HuntFlagsAndChoices {

@@ -32,3 +32,11 @@ export interface HuntSlice extends Pick<TrialSourceOptions, 'budgetNs' | 'turns'
   ) => void;
   readonly report: (line: string) => void;
 }
+
+export interface JobResult {
+  readonly facts: RunLogFields;
+  readonly seconds: number;
+  readonly writeError?: string | undefined;
+  /** The failures of the live checker. */
+  readonly notes?: readonly string[] | undefined;
+}

@@ -1,7 +1,11 @@
 import type { Shard } from '../sweep/matrix.ts';
-import type { ReproductionCounts } from '../hunt/shrink.ts';
 import type { Commit } from './commit.ts';
-import type { AbsentFinding, FindingLife, FindingStates } from './finding-states.ts';
+import type {
+  AbsentFinding,
+  FindingLife,
+  FindingStates,
+  ReproductionCommand,
+} from './finding-states.ts';
 import { type HuntCoverage, listHuntCoverage } from './hunt-coverage.ts';
 import { chooseDiagnosis, groupRunsByFinding } from './findings.ts';
 import {
@@ -68,12 +72,6 @@ export interface NightlyFinding extends Partial<FindingLife> {
   readonly runs: readonly LoggedRun[];
   /** The most reliable reproduction command; null if the run directory was deleted. */
   readonly again: ReproductionCommand | null;
-}
-
-export interface ReproductionCommand extends ReproductionCounts {
-  readonly command: string;
-  /** The name of the attempt, such as `without faults`. */
-  readonly how: string;
 }
 
 export interface CombinationResult {

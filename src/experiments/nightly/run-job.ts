@@ -17,18 +17,10 @@ import { EXIT } from '../../lib/exit-codes.ts';
 import { judgeReplay } from '../hunt/replay.ts';
 import { runScheduleFile } from '../hunt/trial.ts';
 import { runHuntJob } from './hunt-job.ts';
-import type { NightlyRunJob } from './job.ts';
+import type { JobResult, NightlyRunJob } from './job.ts';
 
 /** The error code of a failed write, such as on a full disk. Every further run would fail too. */
 export const WRITE_FAILED_ERROR_CODE = 'GONG-E041';
-
-export interface JobResult {
-  readonly facts: RunLogFields;
-  readonly seconds: number;
-  readonly writeError?: string | undefined;
-  /** The failures of the live checker. */
-  readonly notes?: readonly string[] | undefined;
-}
 
 /** Executes a job. The signal interrupts the run, which still reports its result. */
 export type JobRunner = (job: NightlyRunJob, signal: AbortSignal) => Promise<JobResult>;

@@ -4,12 +4,11 @@ import { z } from 'zod';
 import type { Json } from '../../../checker/index.ts';
 import type { InjectedFault } from '../../contracts/evidence.ts';
 import type { NemesisShape, PlannedFault } from '../../contracts/nemesis.ts';
-import { readRecoveryCrashes } from '../../../nemesis/storage-sites.ts';
 import { parsePoint, SITE_MOMENTS, type StoragePoint } from '../../contracts/storage.ts';
 import { MILLISECOND, parseDuration } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { parseClusterLog } from '../../results/cluster-log.ts';
-import { findSiteHit } from '../../results/storage-coverage.ts';
+import { findSiteHit, listRecoveryPoints } from '../../results/storage-coverage.ts';
 import { readTextFile } from '../../results/text-file.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -125,8 +124,8 @@ export function toSchedule(injected: readonly InjectedFault[], how: ConversionOp
   const atSite = (fault: ScheduleEntry, hit: StoragePoint | undefined): ScheduleEntry =>
     hit === undefined ? fault : { ...fault, point: { site: hit.site, moment: hit.moment } };
   const withRecovery = ({ recovery: _planned, ...fault }: ScheduleEntry, record: InjectedFault) => {
-    const recovery = readRecoveryCrashes(record);
-    return { ...fault, ...(recovery && { recovery }) };
+    const points = listRecoveryPoints(record);
+    return { ...fault, ...(points.length > 0 && { recovery: { points } }) };
   };
   const fromPlan = (entry: ScheduleEntry, i: number) => {
     // A repeat proves nothing without these faults, so it may neither skip nor excuse them.
