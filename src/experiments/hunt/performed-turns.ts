@@ -1,4 +1,6 @@
+import { isInjectedFault } from '../../harness/faults/schedule-file.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
+import { classifyRunExit } from '../outcome/run-class.ts';
 import { QUICK_ROUND } from './quick-pass.ts';
 import { scenarioKey } from './rounds.ts';
 import { judgeScenarioRounds, selectEffectiveFaults } from './tested.ts';
@@ -28,7 +30,7 @@ export function listPerformedTurns(
   { record, exit }: TrialResult,
   cluster: { readonly isSingleNode: boolean },
 ): readonly PerformedTurn[] {
-  const hasPassed = exit === EXIT.pass;
+  const [hasPassed, hasFailed] = [exit === EXIT.pass, classifyRunExit(exit) === 'failed'];
   // An operation that has declined its turn has a reason.
   const started = (record?.faults ?? []).filter(
     (one) => (one.outcome !== 'skipped' || one.reason !== undefined) && !one.isAudit,
@@ -38,11 +40,13 @@ export function listPerformedTurns(
   return [
     ...judgeScenarioRounds(trial, record).map(({ name, hasReachedGoal }) => ({
       key: scenarioKey(name, cluster),
-      isTested: hasPassed && hasReachedGoal,
+      isTested: hasFailed || (hasPassed && hasReachedGoal),
     })),
     ...Array.from(kinds, (kind): PerformedTurn => ({
       key: ['faults', kind],
-      isTested: hasPassed && effective.some((one) => one.kind === kind),
+      isTested: (hasFailed ? started.filter(isInjectedFault) : hasPassed ? effective : []).some(
+        (one) => one.kind === kind,
+      ),
     })),
   ];
 }

@@ -376,11 +376,14 @@ export class TrialSource {
     const { kind, taken, certain } = defined(this.#planned.get(trial), 'the trial was not drawn');
     const isSingleNode = kind.isSingleNode === true;
     const performed = [
-      ...certain.map((key) => ({ key, isTested: exit === EXIT.pass })),
+      ...certain.map((key) => ({
+        key,
+        isTested: hasResult(workloads.find(({ name }) => name === key[1]) ?? result),
+      })),
       ...listPerformedTurns(trial, result, { isSingleNode }),
     ];
     this.#turns.settle(taken, performed, Date.now());
-    this.#needsPeers ||= isSingleNode && !['passed', 'failed'].includes(classifyRunExit(exit));
+    this.#needsPeers ||= isSingleNode && !hasResult(result);
     if (record === undefined) return 0;
     const events = parseClusterLog(record.paths.cluster);
     // A pass shows that each kind with an injected and required fault had an effect.
@@ -458,6 +461,9 @@ export class TrialSource {
     };
   }
 }
+
+const hasResult = ({ exit }: Pick<TrialResult, 'exit'>): boolean =>
+  ['passed', 'failed'].includes(classifyRunExit(exit));
 
 const WITHOUT_FAULTS: Omit<DrawnRounds, 'load' | 'isWriting' | 'lengthNs'> = {
   faults: [],

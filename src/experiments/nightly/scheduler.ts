@@ -15,6 +15,7 @@ import { WRITE_FAILED_ERROR_CODE, type JobRunner } from './run-job.ts';
 import { nextSeedRange, simulationOptions } from './simulated-runs.ts';
 import { estimateRunSeconds } from './suite.ts';
 import { FindingMemory } from './finding-memory.ts';
+import { describeTrialCounts } from '../hunt/text.ts';
 import type { Shard } from '../sweep/matrix.ts';
 import type { Commit } from './commit.ts';
 import {
@@ -405,7 +406,12 @@ export class NightlyScheduler {
     const abandoned = isLast && !didRunTestStore(exit) ? { abandoned: cell.target } : {};
     const run = this.#logRun(job, { ...facts, ...abandoned }, seconds);
     const found = finding === undefined ? '' : `: ${finding}`;
-    report(`  exit ${exit ?? 'unknown'} after ${seconds.toFixed(0)} s${found}\n`);
+    // The findings of a hunt have lines of their own, so its exit code would mislead.
+    const ending =
+      facts.hunt === undefined
+        ? `exit ${exit ?? 'unknown'}`
+        : describeTrialCounts(facts.hunt.trials);
+    report(`  ${ending} after ${seconds.toFixed(0)} s${found}\n`);
     this.#abortReason ??= writeError;
     const isClean =
       exit === EXIT.pass && excused === undefined && (cell.simulated ?? cell.hunt) === undefined;
