@@ -50,8 +50,8 @@ export interface RoundRequest {
   readonly auditNs: number;
   /** The number of earlier trials of this kind. */
   readonly turn: number;
-  /** Whether another trial of the quick pass must wait for the end of this one. */
-  readonly isAwaited: boolean;
+  /** The most that `fillTrial` may extend the trial to; 0 if another trial of the quick pass must wait for its end. */
+  readonly fillNsMax: number;
   /** See `TrialKind.isSingleNode`. */
   readonly isSingleNode: boolean;
   readonly turns: Turns;
@@ -142,7 +142,7 @@ export function fillTrial(
 ): readonly Round[] {
   const { context } = request;
   const usedNs = rounds.reduce((sum, one) => sum + one.lengthNs + ROUND_GAP_NS, 0);
-  const leftNs = Math.min(lengthNs, context.limits.endNs) - usedNs;
+  const leftNs = Math.min(lengthNs, context.limits.endNs, request.fillNsMax) - usedNs;
   if (rounds.length === 0 || leftNs < FILL_UNITS_MIN * context.limits.unitNs) return rounds;
   const further = draw({ ...request, context: limitRound(context, leftNs, false) });
   return [...rounds, ...further.filter(({ isExact }) => isExact === rounds[0]?.isExact)];

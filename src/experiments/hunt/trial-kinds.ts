@@ -121,9 +121,7 @@ const quickFaults: TrialKind = {
   draw(request, state) {
     const rounds = onceWithoutFilter.draw(request, state);
     const filler = prefersScenarios(state) ? scenarioTrials : DENSE_TRIALS;
-    return request.isAwaited
-      ? rounds
-      : fillTrial(rounds, request, FILLED_NS, (rest) => filler.draw(rest, state));
+    return fillTrial(rounds, request, FILLED_NS, (rest) => filler.draw(rest, state));
   },
 };
 

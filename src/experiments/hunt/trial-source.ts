@@ -160,8 +160,8 @@ export class TrialSource {
     const shared = candidates.filter(({ share }) => share !== QUICK);
     const quick = candidates.filter(({ share }) => share === QUICK);
     for (const candidate of [...quick, ...this.#shares.order(shared, this.#scale(DENSE_TRIALS))]) {
-      const isAwaited = quick.length > this.#options.jobs.min;
-      const draft = this.#draft(candidate, { seed, leftNs, isAwaited, random });
+      const fillNsMax = quick.length > this.#options.jobs.min ? 0 : leftNs;
+      const draft = this.#draft(candidate, { seed, leftNs, fillNsMax, random });
       if (draft === undefined) continue;
       if (candidate.share !== QUICK)
         this.#shares.spend(shared, candidate.name, draft.rounds.lengthNs);
@@ -220,9 +220,9 @@ export class TrialSource {
     {
       seed,
       leftNs,
-      isAwaited,
+      fillNsMax,
       random,
-    }: { seed: string } & Pick<RoundRequest, 'leftNs' | 'isAwaited' | 'random'>,
+    }: { seed: string } & Pick<RoundRequest, 'leftNs' | 'fillNsMax' | 'random'>,
   ): TrialDraft | undefined {
     const { kind, state, share } = candidate;
     const { options, space } = this.#options;
@@ -259,7 +259,7 @@ export class TrialSource {
       const request = {
         ...this.#describeRounds(kind, cluster, mix, timeNs),
         turn,
-        isAwaited,
+        fillNsMax,
         random,
       };
       const drawn = kind.draw(request, state);
@@ -433,7 +433,7 @@ export class TrialSource {
     cluster: ClusterChoice,
     mix: WorkloadMix,
     leftNs: number,
-  ): Omit<RoundRequest, 'turn' | 'isAwaited' | 'random'> {
+  ): Omit<RoundRequest, 'turn' | 'fillNsMax' | 'random'> {
     const { faultsAtOnce = DEFAULT_FAULTS_AT_ONCE, faultDuration, space, options } = this.#options;
     const means = this.#describeMeans(cluster, mix);
     const [unitNs, normalNs] = [this.#unitNs, this.#scale(kind)];

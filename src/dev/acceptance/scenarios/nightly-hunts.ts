@@ -141,11 +141,7 @@ export const nightlyResume: Scenario = {
       id,
       env: { TMPDIR: directory.path },
     });
-    project.edit(
-      CONFIG,
-      'hunt: true,',
-      "hunt: { jobs: 1 }, options: { rate: '100/s', duration: '3s' },",
-    );
+    project.edit(CONFIG, 'hunt: true,', "hunt: { jobs: 1 }, options: { rate: '100/s' },");
     const shard = (index: number): string[] => [
       'nightly',
       '--only',
@@ -161,7 +157,7 @@ export const nightlyResume: Scenario = {
     await waitUntil('a trial of the hunt', WAIT_MS, () => {
       if (killed.child.exitCode !== null)
         throw unexpectedExit(killed.child.exitCode, killed.stderrSoFar());
-      return globSync(`${directory.path}/gong-hunt-*/*/hunt/*/history.jsonl`).length > 0;
+      return globSync(`${directory.path}/gong-hunt-*/*/hunt/*/**/history.jsonl`).length > 0;
     });
     killed.child.kill('SIGKILL');
     await killed.ended;
