@@ -147,7 +147,7 @@ export const nightlyResume: Scenario = {
       '--only',
       'hunt',
       '--budget',
-      '15s',
+      '20s',
       '--shard',
       `${index}/2`,
       '--results-dir',
