@@ -90,7 +90,7 @@ test.each([
 });
 
 describe.runIf(hasEngine)('the command of the Kubernetes Job', () => {
-  test('gives each combination to exactly one of its four pods', async () => {
+  test('gives the hunt to all four pods, and every other combination to exactly one', async () => {
     const { spec } = parse(MANIFEST) as IJob;
     const [, , script = ''] = spec?.template.spec?.containers[0]?.command ?? [];
     const app = mkdtempSync(path.join(tmpdir(), 'gong-job-'));
@@ -110,6 +110,7 @@ describe.runIf(hasEngine)('the command of the Kubernetes Job', () => {
       ran.push(...printed.trimEnd().split('\n'));
     }
     const { combinations } = await readSuite(undefined, {});
-    expect(ran.toSorted()).toEqual(combinations.map(({ id }) => id).toSorted());
+    const expected = combinations.flatMap(({ id }) => Array(id === 'raft hunt' ? 4 : 1).fill(id));
+    expect(ran.toSorted()).toEqual(expected.toSorted());
   });
 });

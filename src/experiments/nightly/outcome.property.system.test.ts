@@ -185,8 +185,12 @@ function checkReports(
   const find = (text: string, pattern: RegExp) => Array.from(text.matchAll(pattern), ([, x]) => x);
   const [outcomeSuite = ''] = junit.split('</testsuite>');
   expect(find(terminal, /^((?:exit \d+ \(|excused: ).*)$/gm)).toEqual(lines);
-  expect(find(markdown, /^- ((?:exit|excused:) .*)$/gm)).toEqual(lines.map(escapeMarkdown));
-  expect(find(page, /<li>((?:exit|excused:) .*?)<\/li>/g)).toEqual(lines);
+  // The summary and the page list the runs that could not test in a section of their own.
+  const sorted = lines.toSorted();
+  expect(find(markdown, /^- ((?:exit|excused:) .*)$/gm).toSorted()).toEqual(
+    sorted.map(escapeMarkdown),
+  );
+  expect(find(page, /<li>((?:exit|excused:) .*?)<\/li>/g).toSorted()).toEqual(sorted);
   expect(find(outcomeSuite, /(?:message="|<skipped>)([^"<]*)/g)).toEqual(lines);
   expect(/<(failure|error) /.test(junit)).toBe(exit !== 0);
   const [visible] = page.split('<script>');

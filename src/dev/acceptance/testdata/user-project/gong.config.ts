@@ -9,6 +9,7 @@ export const config = defineConfig({
       ],
       workloads: ['register', 'set'],
       nemeses: ['none', 'kill', 'partition,pause'],
+      hunt: true,
       options: { duration: '20s', expect: 'known.json' },
       budget: '2h',
     },
