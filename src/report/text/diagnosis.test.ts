@@ -11,6 +11,7 @@ const FAULTS = ['n1', 'n1', 'n3', 'n1'].map(
       fault: i,
       kind: 'partition',
       shape: 'one',
+      effects: ['cuts-links'],
       victims: [node],
       startedNs: 2e9 * i,
       healedNs: 2e9 * i + 1e9,
@@ -37,4 +38,12 @@ test('the last fault is neither one of another node, nor a later one, nor listed
   expect(describeFaults('n1', 5.5)).toEqual([expect.stringContaining('(fault 2), healed')]);
   expect(describeFaults('n2', 5.5)).toEqual([]);
   expect(describeFaults('n1', 2.5, [1])).toHaveLength(1);
+});
+
+test('a change of the members concerns every node from the start of its injection', () => {
+  const change = { ...FAULTS[1], effects: ['changes-members'], victims: ['n5'], injectionNs: 1e9 };
+  const diagnosis = { operations: [{ node: 'n3', line: 7, returnTime: 1.5e9 }], faults: [] };
+  expect(describeDiagnosisFaults(diagnosis as never, { faults: [change as never] })).toMatchObject([
+    { number: 2, text: expect.stringContaining('active when n3') },
+  ]);
 });

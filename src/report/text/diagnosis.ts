@@ -78,10 +78,7 @@ export function describeLastFault(
     returnTime === null
       ? []
       : injected
-          .filter(
-            ({ victims, startedNs }) =>
-              startedNs <= returnTime && victims.some((one) => one === node),
-          )
+          .filter((fault) => hasAffected(fault, node, returnTime))
           .map((fault) => ({ fault, node, line, agoNs: returnTime - fault.healedNs })),
   );
   const [last] = candidates.toSorted((a, b) => a.agoNs - b.agoNs);
@@ -92,6 +89,16 @@ export function describeLastFault(
     number,
     text: `${text}, ${when} ${last.node} completed the operation in line ${last.line}`,
   };
+}
+
+/** A fault acts as soon as its injection begins, and a change of the members concerns every node. */
+function hasAffected(
+  { victims, effects, startedNs, injectionNs = 0 }: InjectedFault,
+  node: DiagnosedOperation['node'],
+  timeNs: number,
+): boolean {
+  const isConcerned = victims.some((one) => one === node) || effects.includes('changes-members');
+  return isConcerned && startedNs - injectionNs <= timeNs;
 }
 
 function describeInjectedFault({
