@@ -19,50 +19,60 @@ import { runHunt } from './run-hunt.ts';
 
 const SEEDS = 3;
 const TESTED_SITES_SHARE_MIN = 0.8;
-/** `kindsS` is the time by which every permitted kind of fault must have occurred. */
-const STORES = [
-  { name: 'go-raft', target: GO_RAFT_TARGET, kindsS: 45, crashesAfterCommits: true },
-  { name: 'go-shard', target: GO_SHARD_TARGET, kindsS: 90 },
-  { name: 'go-quorum', target: GO_QUORUM_TARGET, kindsS: 90 },
-  // Hunts find published bugs in the watches of 3.4.23.
-  { name: 'etcd', target: 'etcd@3.5' },
-];
-type Store = (typeof STORES)[number];
-
-interface Measurement extends HuntKey {
+interface Judgement {
   readonly holds: boolean;
   readonly text: string;
 }
+interface Measurement extends HuntKey, Judgement {}
 
-function judgeShortHunt({ kindsS = 0, crashesAfterCommits }: Store, result: HuntResult) {
-  const { faults, untestedFaults = [], trialLog, turns } = result;
+/** Whether every permitted kind of fault has occurred. */
+function judgeKinds({ faults, untestedFaults = [], trialLog }: HuntResult): Judgement {
   const kinds = [
     ...Object.keys(faults),
     ...untestedFaults.flatMap((one) => (one.isSurvived ? one.kind : [])),
   ];
-  // A fault has occurred by the end of its trial at the latest.
-  const endsNs = kinds.map(
-    (kind) => trialLog.find((one) => kind in one.faults)?.endedNs ?? Infinity,
-  );
-  const seconds = Math.ceil(Math.max(...endsNs) / SECOND);
+  const missed = kinds.filter((kind) => !trialLog.some((one) => kind in one.faults));
+  return {
+    holds: missed.length === 0,
+    text: `${kinds.length - missed.length} of ${kinds.length} kinds of fault; missed: ${missed.join(', ') || 'none'}`,
+  };
+}
+
+function judgeCommits({ turns }: HuntResult): Judgement {
   const commits = Object.keys(turns?.sites.attempts ?? {}).filter((site) => isCommitSite(site));
   const crashes = [turns?.sites.points['crash-point'], turns?.sites.points['power']].flat();
   const missed = commits.filter((site) => !crashes.includes(`after ${site}`));
   return {
-    holds:
-      seconds <= kindsS &&
-      (crashesAfterCommits !== true || (commits.length > 0 && missed.length === 0)),
-    text: `${kinds.length} kinds of fault by ${seconds} s; a crash after ${commits.length - missed.length} of ${commits.length} renames, truncations and removals; missed: ${missed.join(', ') || 'none'}`,
+    holds: commits.length > 0 && missed.length === 0,
+    text: `a crash after ${commits.length - missed.length} of ${commits.length} renames, truncations and removals; missed: ${missed.join(', ') || 'none'}`,
   };
 }
 
-function judgeLongHunt({ kindsS }: Store, { storage }: HuntResult) {
+function judgeSites({ storage }: HuntResult): Judgement {
   const { known = 0, tested = 0, untested = [] } = storage ?? {};
   return {
-    holds: kindsS === undefined || (known > 0 && tested >= TESTED_SITES_SHARE_MIN * known),
+    holds: known > 0 && tested >= TESTED_SITES_SHARE_MIN * known,
     text: `${tested} of ${known} sites; untested: ${untested.join(', ') || 'none'}`,
   };
 }
+
+const LONG = '10m';
+/** The judge of each store for each budget. Every hunt must also exit with 0. */
+const STORES = [
+  {
+    name: 'go-raft',
+    target: GO_RAFT_TARGET,
+    judges: { '45s': judgeKinds, '90s': judgeCommits, [LONG]: judgeSites },
+  },
+  { name: 'go-shard', target: GO_SHARD_TARGET, judges: { '90s': judgeKinds, [LONG]: judgeSites } },
+  {
+    name: 'go-quorum',
+    target: GO_QUORUM_TARGET,
+    judges: { '90s': judgeKinds, [LONG]: judgeSites },
+  },
+  // Hunts find published bugs in the watches of 3.4.23.
+  { name: 'etcd', target: 'etcd@3.5', judges: { [LONG]: judgeKinds } },
+];
 
 const { values, positionals } = parseArgs({
   args: process.argv.slice(3),
@@ -90,20 +100,14 @@ const env = {
   GOSHARD_PROGRAM: await buildGoShardStore(scratch.path, id),
   GOQUORUM_PROGRAM: await buildGoQuorumStore(scratch.path, id),
 };
-const shortHunts = stores
-  .filter(({ kindsS }) => kindsS !== undefined && values.part !== 'long')
-  .flatMap((store) =>
-    Array.from({ length: SEEDS }, (_, i) => ({
-      store,
-      budget: '90s',
-      seed: first + i,
-      judge: judgeShortHunt,
-    })),
-  );
-const longHunts = stores
-  .filter(() => values.part !== 'short')
-  .map((store) => ({ store, budget: '10m', seed: first, judge: judgeLongHunt }));
-for (const { store, budget, seed, judge } of [...shortHunts, ...longHunts]) {
+const hunts = stores.flatMap((store) =>
+  Object.entries(store.judges).flatMap(([budget, judge]) => {
+    const part = budget === LONG ? 'long' : 'short';
+    const length = (values.part ?? part) !== part ? 0 : part === 'long' ? 1 : SEEDS;
+    return Array.from({ length }, (_, i) => ({ store, budget, judge, seed: first + i }));
+  }),
+);
+for (const { store, budget, seed, judge } of hunts) {
   const key = { suite: `${store.name} ${budget}`, bug: 'none', seed: String(seed) };
   if (journal.find(key) === undefined) {
     const flags = ['--target', store.target, '--budget', budget, '--seed', key.seed, '--no-shrink'];
@@ -111,7 +115,7 @@ for (const { store, budget, seed, judge } of [...shortHunts, ...longHunts]) {
       id,
       env,
     });
-    const { holds, text } = judge(store, result);
+    const { holds, text } = judge(result);
     const { exit, trials, searchNs, findings } = result;
     const outcome = [
       `exit ${exit} after ${Math.round(searchNs / SECOND)} s`,
