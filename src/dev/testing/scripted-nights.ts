@@ -22,6 +22,8 @@ const RUN_SECONDS = 10;
 export interface NightScript {
   readonly budgetS?: number;
   readonly shard?: readonly [index: number, count: number];
+  /** The option `rate` of both combinations. */
+  readonly rate?: string;
   /** One hexadecimal digit, which is repeated to form the id of the commit. */
   readonly commit?: string;
   /** The findings of the hunt, whose replays have failed in 5 of 10 runs. */
@@ -31,6 +33,8 @@ export interface NightScript {
   }[];
   /** Whether a replay shows its finding. By default, it passes. */
   readonly recurs?: (finding: string) => boolean;
+  /** The finding that every replay shows instead of its own. */
+  readonly replaysShow?: NonNullable<JobResult['facts']['otherFinding']>;
   /** The result of every job, instead of the above. */
   readonly facts?: JobResult['facts'];
   /** Called before each job. An error ends the night as a kill would. */
@@ -42,13 +46,13 @@ export function runScriptedNight(
   resultsDir: string,
   script: NightScript = {},
 ): Promise<SavedNightlyRun> {
-  const { budgetS = 200, shard: [index, count] = [1, 1], commit = 'a' } = script;
+  const { budgetS = 200, shard: [index, count] = [1, 1], commit = 'a', rate = '9/s' } = script;
   return startOrResumeNightly({
     suite: {
       name: 's',
       file: undefined,
       budgetNs: budgetS * SECOND,
-      combinations: COMBINATIONS,
+      combinations: COMBINATIONS.map((one) => ({ ...one, options: { ...OPTIONS, rate } })),
       skipped: [],
       build: 'make',
     },
@@ -72,11 +76,15 @@ export function runScriptedNight(
 
 function runJob(
   { slice, replay, seed }: NightlyRunJob,
-  { found = [], recurs }: NightScript,
+  { found = [], recurs, replaysShow }: NightScript,
   resultsDir: string,
 ): JobResult {
   if (replay !== undefined) {
     const { finding, kind } = replay.finding;
+    if (replaysShow !== undefined && replaysShow.finding !== finding) {
+      const facts = { exit: 1, otherFinding: replaysShow, replayed: 'other-finding' } as const;
+      return { facts, seconds: RUN_SECONDS };
+    }
     const facts = recurs?.(finding)
       ? ({ exit: 1, finding, kind, replayed: 'recurred' } as const)
       : ({ exit: 0, replayed: 'passed' } as const);

@@ -72,7 +72,7 @@ export async function runBisectPredicate(
   )
     throw usageError({
       code: 'GONG-E417',
-      what: '--bisect needs a replay file with a measured rate, and no --until-failure',
+      what: '--bisect needs an existing replay file with a measured rate, and no --until-failure',
       why: 'the rate at which the replay fails decides how many passes prove a commit good',
       fix: 'pass --schedule with the replay file of a hunt or a nightly run that has reproduced its finding',
     });

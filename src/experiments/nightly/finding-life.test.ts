@@ -91,6 +91,37 @@ test('a finding is not fixed while the search finds it under another workload', 
   ]);
 });
 
+test('a finding that appears in the replay of another one gets that replay', async () => {
+  using project = new ScratchProject();
+  const night = makeNights(project);
+  await night({ found: [LOST] });
+  const { findings } = await night({ replaysShow: { ...TWICE, exit: 1, sentence: 'twice' } });
+  expect(findings).toMatchObject([
+    {
+      name: TWICE.finding,
+      state: 'new',
+      again: { runs: 0, command: expect.stringContaining('--schedule') },
+    },
+  ]);
+  const next = await night({ recurs: (finding) => finding === TWICE.finding });
+  expect(listStates(next)).toEqual([`recurring ${TWICE.finding}`, `open ${LOST.finding}`]);
+});
+
+test('after a change of the options, a finding is reported once as unconfirmed, unless the search has it', async () => {
+  using project = new ScratchProject();
+  const night = makeNights(project);
+  await night({ found: [LOST, TWICE] });
+  const changed = await night({ rate: '10/s', found: [TWICE] });
+  expect(listStates(changed)).toEqual([
+    `recurring ${TWICE.finding}`,
+    `unconfirmed ${LOST.finding}`,
+  ]);
+  expect(changed.summary).toContain('options');
+  expect(listStates(await night({ rate: '10/s', recurs: () => true }))).toEqual([
+    `recurring ${TWICE.finding}`,
+  ]);
+});
+
 test('the summary and the digest start with the new findings, and then the recurring ones', async () => {
   using project = new ScratchProject();
   const night = makeNights(project);

@@ -60,6 +60,15 @@ export class FindingMemory {
     });
   }
 
+  /** A replay that has shown another finding becomes the replay of that finding, with an unknown rate. */
+  inheritReplay(cell: Combination, run: LoggedRun, content: ReplayContent): void {
+    const { otherFinding, scope } = run;
+    if (otherFinding === undefined) return;
+    const failure = { ...otherFinding, scope };
+    if (this.findReplay(failure) === undefined)
+      this.logReplay(cell, failure, { ...content, kind: failure.kind, reproduction: null });
+  }
+
   #findOpen({ finding, kind, scope }: Failure): TrackedFinding | undefined {
     const { name } = this.#options;
     const open = this.tracked.filter(({ closed }) => (closed?.night ?? name) === name);

@@ -62,7 +62,7 @@ interface StateContext {
 
 const WHY_UNCONFIRMED = {
   'never-reproduced': 'its replay has never failed',
-  'changed-terms': "the target's promise or the workload file has changed",
+  'changed-terms': "the suite's options, the target's promise or the workload file has changed",
 };
 
 const toNightAndCommit = ({ night, commit }: LoggedRun): NightAndCommit => ({ night, commit });

@@ -1,6 +1,5 @@
 import type { TrialSourceOptions } from '../hunt/trial-source.ts';
 import type { FindingIdentity } from '../outcome/recurrence.ts';
-import type { ReplayFile } from '../run/replay-file.ts';
 import type { CombinationOptions } from './combinations.ts';
 import type { ReplayContent } from './log.ts';
 import type { RunIntent, RunLogFields } from './run-facts.ts';
@@ -13,8 +12,9 @@ export interface NightlyRunJob extends RunIntent {
   /** Present if the job is a hunt. */
   readonly slice?: HuntSlice;
   /** Present if the job replays the finding of an earlier nightly run. */
-  readonly replay?: Pick<ReplayFile, 'terms'> & {
+  readonly replay?: {
     readonly file: string;
+    readonly content: ReplayContent;
     readonly finding: FindingIdentity;
   };
 }

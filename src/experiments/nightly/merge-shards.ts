@@ -140,6 +140,7 @@ function markShardOutdated(result: MergeableNightlyResult, why: string): Mergeab
     clientControls: none,
     cells: cells.filter(({ cell }) => reasons.some(({ subject }) => subject === cell)),
     problems: [`shard ${formatShard(result.shard)} is outdated`, ...problems],
+    commit: undefined,
     simulated: [],
     hunts: [],
     absentFindings: [],

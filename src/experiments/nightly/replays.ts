@@ -33,6 +33,16 @@ export function findReplayCombination(
   );
 }
 
+/** Returns the combination of a replay if its options have changed since the finding. */
+export function findChangedCombination(
+  { replay }: TrackedFinding,
+  combinations: readonly Combination[],
+): Combination | undefined {
+  return combinations.find(
+    (one) => one.id === replay?.cell && digestCombination(one) !== replay.combination,
+  );
+}
+
 /** Every shard has the hunts, so their findings are dealt out by name. */
 export function isOfShard({ finding }: TrackedFinding, cell: Combination, shard: Shard): boolean {
   const number = Number.parseInt(hash('sha256', finding).slice(0, 8), 16);
@@ -92,7 +102,8 @@ export async function chooseReplay(
   const [next] = due.toSorted((a, b) => a.turns - b.turns);
   if (next?.one.replay === undefined) return undefined;
   const { one, cell } = next;
-  const { options, terms } = next.one.replay.content;
+  const { content } = next.one.replay;
+  const { options } = content;
   return {
     cell,
     seed: options.seed ?? '',
@@ -100,6 +111,6 @@ export async function chooseReplay(
     options: { ...options, expect: cell.options.expect } as NightlyRunJob['options'],
     why: `replaying ${one.finding}`,
     marks: { finding: one.finding },
-    replay: { file: await writeTrackedReplay(one, cell, now.folder), finding: one, terms },
+    replay: { file: await writeTrackedReplay(one, cell, now.folder), finding: one, content },
   };
 }

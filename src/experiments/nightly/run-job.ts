@@ -99,7 +99,10 @@ async function runReplay(
 ): Promise<JobResult> {
   const flags = { schedule: replay.file, resultsDir, html: false };
   const result = await runScheduleFile({ options, flags, kind: replay.finding.kind }, signal);
-  const { outcome: replayed, failure } = judgeReplay(replay, result);
+  const { outcome: replayed, failure } = judgeReplay(
+    { finding: replay.finding, terms: replay.content.terms },
+    result,
+  );
   const { exit, why, record, seconds } = result;
   if (failure === undefined || record === undefined)
     return { facts: { exit, replayed, ...(exit !== EXIT.pass && { sentence: why }) }, seconds };

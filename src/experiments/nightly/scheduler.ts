@@ -25,7 +25,7 @@ import {
   measureOwedSeconds,
   type NightlyClock,
 } from './hunt-slices.ts';
-import { chooseReplay } from './replays.ts';
+import { chooseReplay, findChangedCombination, isOfShard } from './replays.ts';
 import type { RunLogFields } from './run-facts.ts';
 import { selectSuiteLines, type TrackedFinding } from './tracked-findings.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
@@ -109,6 +109,7 @@ export class NightlyScheduler {
   async run(): Promise<void> {
     const { signal } = this.#options;
     try {
+      this.#closeChangedFindings();
       while (!signal.aborted && this.#abortReason === undefined) {
         const confirmation = this.#crashConfirmationJob() ?? this.#extraSelfTestJob();
         const job = confirmation ?? (await this.#chooseFittingJob());
@@ -155,6 +156,18 @@ export class NightlyScheduler {
       if (repeat !== undefined) repeats.set(name, repeat);
     }
     return repeats;
+  }
+
+  /** The log records each replay that can no longer run, so that one summary reports its loss. */
+  #closeChangedFindings(): void {
+    const { combinations, shard } = this.#options;
+    for (const tracked of this.tracked) {
+      const cell = findChangedCombination(tracked, combinations);
+      if (cell === undefined || tracked.closed !== undefined || !isOfShard(tracked, cell, shard))
+        continue;
+      const job = { cell, seed: tracked.first.seed, purpose: 'replay' } as const;
+      this.#logRun(job, { exit: null, finding: tracked.finding, replayed: 'changed-terms' }, 0);
+    }
   }
 
   #spentBudgetSeconds(): number {
@@ -405,6 +418,7 @@ export class NightlyScheduler {
     }
     const abandoned = isLast && !didRunTestStore(exit) ? { abandoned: cell.target } : {};
     const run = this.#logRun(job, { ...facts, ...abandoned }, seconds);
+    if (job.replay !== undefined) this.#memory.inheritReplay(cell, run, job.replay.content);
     const found = finding === undefined ? '' : `: ${finding}`;
     // The findings of a hunt have lines of their own, so its exit code would mislead.
     const ending =
@@ -420,7 +434,7 @@ export class NightlyScheduler {
   }
 
   #logRun(
-    { cell, seed, purpose, marks }: NightlyRunJob,
+    { cell, seed, purpose, marks }: Pick<NightlyRunJob, 'cell' | 'seed' | 'purpose' | 'marks'>,
     facts: RunLogFields,
     seconds: number,
   ): LoggedRun {

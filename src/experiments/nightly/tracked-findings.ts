@@ -118,8 +118,9 @@ function createTracked(first: LoggedRun, finding: string): TrackedFinding {
 function adoptReplay(tracked: TrackedFinding, replay: LoggedReplay): void {
   const counts = replay.content.reproduction ?? { runs: 0, failed: 0 };
   // Several shards may have found it.
-  if (counts.failed < tracked.counts.failed && !isReplayOutdated(tracked)) return;
-  Object.assign(tracked, { replay, counts, passes: 0, quietPasses: 0 });
+  const isUsable = tracked.closed === undefined && !isReplayOutdated(tracked);
+  if (isUsable && counts.failed < tracked.counts.failed) return;
+  Object.assign(tracked, { replay, counts, passes: 0, quietPasses: 0, closed: undefined });
 }
 
 /** The passes since the last sighting happened with the bug present, so they lower its rate. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { runInChildProcess } from './child-run.ts';
+import { explainFirstError, runInChildProcess } from './child-run.ts';
 
 const { signal } = new AbortController();
 
@@ -12,3 +12,9 @@ test('a child sends its usage error to the parent', async () => {
   const run = await runInChildProcess('sim', { nodes: 'many' }, signal);
   expect(run).toMatchObject({ exit: 64, result: undefined, errors: [{ code: 'GONG-E062' }] });
 }, 120_000);
+
+test('the explanation of an error includes the log lines that its cause announces', () => {
+  const why = 'n1 failed; last log lines of n1:\n        | loading\n        | bad config';
+  const errors = [{ code: 'GONG-E033', what: 'nodes exited', why }] as never;
+  expect(explainFirstError({ errors })).toMatch(/lines of n1: \| loading \| bad config$/);
+});

@@ -87,8 +87,10 @@ export function describeFirstError({
 
 /** The user never sees the output of a child, so its error must include the cause, such as the last line of a node's log. */
 export function explainFirstError(run: Pick<ChildRunResult, 'errors'>): string | undefined {
-  const [cause] = run.errors[0]?.why.split('\n') ?? [];
-  return cause === undefined ? undefined : `${describeFirstError(run)}: ${escapeToOneLine(cause)}`;
+  const [first, ...further] = run.errors[0]?.why.split('\n') ?? [];
+  if (first === undefined) return undefined;
+  const cause = [first, ...(first.endsWith(':') ? further.map((line) => line.trim()) : [])];
+  return `${describeFirstError(run)}: ${escapeToOneLine(cause.join(' '))}`;
 }
 
 /** A target file runs in the child and may send messages of its own. */
