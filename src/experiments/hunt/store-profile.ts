@@ -4,6 +4,7 @@ import type { ClusterEvent } from '../../results/cluster-log.ts';
 import type { ReplayOptions } from '../run/replay-file.ts';
 import { measureFailoverNs } from './states.ts';
 import type { TrialWorkload } from './trial.ts';
+import type { StoreMeasurements } from './turn-record.ts';
 
 /** A store may stall for this many failover times, and long enough for reconnection backoffs. */
 const PROGRESS_TIMEOUT = { failovers: 15, leastNs: 10 * SECOND };
@@ -14,14 +15,6 @@ const CLIENT_TIMEOUT = { latencies: 10, leastNs: 400 * MILLISECOND, mostNs: 5 * 
 const UNKNOWN_FAILOVER_NS = 2 * SECOND;
 /** The few elections of a calibration may all be quick, so their time is raised towards the mean election timeout. */
 const LUCKY_FAILOVERS = { declaredShare: 0.75, factorMax: 1.3 };
-
-/** The figures of a `StoreProfile` that a later hunt plans with until it has measured its own. */
-export interface StoreMeasurements {
-  readonly failoverNs?: number | undefined;
-  readonly okPerSecond?: number | undefined;
-  readonly startupNs?: number | undefined;
-  readonly auditNs?: number | undefined;
-}
 
 /** What the trials so far have shown about the speed of a store. */
 export class StoreProfile {

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { RESULT_PAGES } from '../../results/paths.ts';
 import { readStoredResult } from '../../results/stored-result.ts';
 import { HUNT_SCHEMA_VERSION, type HuntResult } from './result.ts';
-import { TURN_RECORD_SCHEMA } from './turn-record.ts';
+import { TURN_RECORD_SCHEMA } from './turn-record-schema.ts';
 
 /** Each hunt has a directory in `results/hunts`. The runs of its findings are in `results/hunt`. */
 export const HUNTS_DIRECTORY = 'hunts';

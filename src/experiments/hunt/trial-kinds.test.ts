@@ -5,7 +5,8 @@ import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { listScenarios } from './scenarios/index.ts';
 import { resolveSearchSpace } from './space.ts';
 import type { Trial } from './trial.ts';
-import { mergeTurnRecords, TURN_RECORD_SCHEMA, type TurnRecord } from './turn-record.ts';
+import { TURN_RECORD_SCHEMA } from './turn-record-schema.ts';
+import { mergeTurnRecords, type TurnRecord } from './turn-record.ts';
 
 const RAFT = { target: 'raft' };
 const SCENARIOS = listScenarios({ target: makeRaftTarget() }).map(({ name }) => name);

@@ -1,6 +1,4 @@
-import { z } from 'zod';
 import { mergeSiteMemories, NO_SITES, type SiteMemory } from './site-memory.ts';
-import type { StoreMeasurements } from './store-profile.ts';
 
 /** `variants` holds all other turns, such as those of a scenario in one read mode. */
 export const TURN_TOPICS = ['trials', 'scenarios', 'faults', 'workloads', 'variants'] as const;
@@ -14,6 +12,14 @@ export interface Turn {
   readonly testedAt?: string | undefined;
 }
 
+/** The figures of a `StoreProfile` that a later hunt plans with until it has measured its own. */
+export interface StoreMeasurements {
+  readonly failoverNs?: number | undefined;
+  readonly okPerSecond?: number | undefined;
+  readonly startupNs?: number | undefined;
+  readonly auditNs?: number | undefined;
+}
+
 /** Everything that a hunt needs to continue the work of earlier hunts. */
 export interface TurnRecord extends Readonly<Record<TurnTopic, Readonly<Record<string, Turn>>>> {
   /** The search time of all hunts so far. */
@@ -23,36 +29,6 @@ export interface TurnRecord extends Readonly<Record<TurnTopic, Readonly<Record<s
   readonly sites: SiteMemory;
   readonly store: StoreMeasurements;
 }
-
-const TURNS_SCHEMA = z.record(
-  z.string(),
-  z.object({
-    count: z.int().min(0),
-    lastAt: z.iso.datetime(),
-    testedAt: z.iso.datetime().optional(),
-  }),
-);
-const MEASUREMENT_SCHEMA = z.number().min(0).optional();
-
-export const TURN_RECORD_SCHEMA: z.ZodType<TurnRecord> = z.object({
-  trials: TURNS_SCHEMA,
-  scenarios: TURNS_SCHEMA,
-  faults: TURNS_SCHEMA,
-  workloads: TURNS_SCHEMA,
-  variants: TURNS_SCHEMA,
-  searchNs: z.number().min(0),
-  creditsNs: z.record(z.string(), z.number()),
-  sites: z.object({
-    attempts: z.record(z.string(), z.int()),
-    points: z.record(z.string(), z.array(z.string())),
-  }),
-  store: z.object({
-    failoverNs: MEASUREMENT_SCHEMA,
-    okPerSecond: MEASUREMENT_SCHEMA,
-    startupNs: MEASUREMENT_SCHEMA,
-    auditNs: MEASUREMENT_SCHEMA,
-  }),
-});
 
 export const NO_TURNS: TurnRecord = {
   trials: {},

@@ -1,5 +1,6 @@
 import { SECOND } from '../../lib/duration.ts';
-import { mergeTurnRecords, TURN_RECORD_SCHEMA, type TurnRecord } from '../hunt/turn-record.ts';
+import { TURN_RECORD_SCHEMA } from '../hunt/turn-record-schema.ts';
+import { mergeTurnRecords, type TurnRecord } from '../hunt/turn-record.ts';
 import type { Combination } from './combinations.ts';
 import type { LoggedRun } from './log.ts';
 
