@@ -77,7 +77,7 @@ const handWritten = listHandWrittenPages();
 
 test.each(handWritten)('%s stays within its size limit', (page) => {
   const { size } = statSync(path.join(ROOT, page));
-  const pageBytesMax = page === 'README.md' ? 7_000 : 18 * KIB;
+  const pageBytesMax = page === 'README.md' ? 8_000 : 18 * KIB;
   expect(size).toBeLessThanOrEqual(
     page.startsWith('docs/guides/') ? GUIDE_BYTES_MAX : pageBytesMax,
   );
