@@ -11,6 +11,7 @@ import type { NodeId } from '../../contracts/names.ts';
 import {
   type DurabilityReason,
   formatPoint,
+  isCommitSite,
   parsePoint,
   type SiteAction,
   type SiteFaultRequest,
@@ -62,6 +63,8 @@ type Restart = (allowances: ReadonlyMap<NodeId, Disposable>) => Promise<void>;
 
 const findHit = (states: NodeStates): SiteHit | undefined =>
   states.find(({ hit }) => hit !== undefined)?.hit;
+
+const haveAllHit = (states: NodeStates): boolean => states.every(({ hit }) => hit !== undefined);
 
 type RequestWatcher = (request: WatcherRequest) => Promise<WatcherResponse>;
 
@@ -217,8 +220,6 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
       const hit = findHit(await this.#waitUntil(nodes, hasEnded, stage.waitMs, signal));
       if (hit !== undefined) {
         chooser.recordHit(hit);
-        const haveAllHit = (states: NodeStates): boolean =>
-          states.every((one) => one.hit !== undefined);
         await this.#waitUntil(nodes, haveAllHit, OTHER_VICTIMS_MS);
       }
       if (hit !== undefined || signal.aborted) return hit;
@@ -259,8 +260,12 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
         const isOver = performance.now() >= recoveredMs || nodes.some((one) => this.#isDown(one));
         return isOver || findHit(states) !== undefined;
       };
-      await this.#waitUntil(nodes, hasEnded, RECOVERY_WAIT_MS, signal);
-      const hit = findHit(await this.#send(nodes, { type: 'arm', trap: undefined }));
+      if (findHit(await this.#waitUntil(nodes, hasEnded, RECOVERY_WAIT_MS, signal)) !== undefined)
+        await this.#waitUntil(nodes, haveAllHit, OTHER_VICTIMS_MS);
+      const states = await this.#send(nodes, { type: 'arm', trap: undefined });
+      // Often only one victim has a repair to make, which no later restart repeats.
+      const hit =
+        states.find((one) => one.hit && isCommitSite(one.hit.site))?.hit ?? findHit(states);
       if (hit === undefined) return;
       chooser.recordHit(hit);
       points.push(formatPoint(hit));
