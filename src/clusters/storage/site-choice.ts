@@ -105,19 +105,20 @@ export class SiteChooser {
     const atOnce = (trap: Trap): TrapStage => ({ trap, waitMs: WAIT_MS.frequent });
     const turn = this.#faults++;
     const firstErrors = FIRST_FREQUENT_ERRORS[action === 'short-write' ? 'shortWrite' : 'other'];
-    if (error !== undefined && !this.#hasEarlierRuns && turn < firstErrors) {
+    const isTested = (one: string): boolean => this.#tested.has(one);
+    const writes = frequentSites
+      .filter(({ site }) => site.startsWith('write '))
+      .toSorted((a, b) => b.count - a.count)
+      .map(({ site }) => ({ site, moment: 'before' }) as const)
+      .filter((one) => !avoided.includes(formatPoint(one)));
+    // The frequent sites of a log differ in their records, such as entries and commit marks.
+    const untestedWrite = writes.find((one) => !isTested(formatPoint(one)));
+    const isEarly = !this.#hasEarlierRuns && turn < firstErrors;
+    if (error !== undefined && (isEarly || untestedWrite !== undefined)) {
       // Naming the site excludes those that have not occurred yet, such as the first snapshot.
-      const [busiest] = frequentSites
-        .filter(
-          ({ site }) =>
-            site.startsWith('write ') && !avoided.includes(formatPoint({ site, moment: 'before' })),
-        )
-        .toSorted((a, b) => b.count - a.count);
-      const only = busiest && ({ site: busiest.site, moment: 'before' } as const);
-      const trap = { ...skipping(listPoints(rare)), only };
+      const trap = { ...skipping(listPoints(rare)), only: untestedWrite ?? writes[0] };
       return [{ trap, waitMs: WAIT_MS.any }, atOnce(skipping(tested)), fallback];
     }
-    const isTested = (one: string): boolean => this.#tested.has(one);
     const ofTestedSites = this.#listPointsOfTestedSites();
     const waitFor = (trap: Trap, wanted: readonly SiteUsage[], waitMs: number, unknown = false) => {
       const names = [...wanted.map(({ site }) => site), ...(unknown ? [UNKNOWN_SITES] : [])];

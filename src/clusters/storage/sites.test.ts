@@ -131,12 +131,26 @@ test.each([
     const chooser = new SiteChooser();
     const random = { ...makeRandom(1), float: () => 0.9 };
     const request = { nodes: [nodeId('n1')], action, tested, random, signal: AbortSignal.abort() };
-    const skipped = Array.from(
-      { length: 5 },
-      () => chooser.listStages(request, sites)[0]?.trap.skipped[0],
-    );
+    const skipped = Array.from({ length: 5 }, () => {
+      const [first] = chooser.listStages(request, sites);
+      chooser.recordHit({ site: 'write wal', moment: 'before', operation: 'write wal' });
+      return first?.trap.skipped[0];
+    });
     expect(skipped.map((point) => point === 'before write snap')).toEqual(
       skipped.map((_, i) => i < count),
     );
   },
 );
+
+test('errors hit every frequent write before they wait for a rare site', () => {
+  const names = ['write wal after sync', 'write wal after write'];
+  const sites = names.map((site, i) => ({ site, count: 900 - i, isOrdinary: true }));
+  const chooser = new SiteChooser();
+  const request = { ...CRASH, action: 'io-error' } as const;
+  const chosen = Array.from({ length: 3 }, () => {
+    const only = chooser.listStages(request, sites)[0]?.trap.only;
+    if (only !== undefined) chooser.recordHit({ ...only, operation: 'write wal' });
+    return only?.site;
+  });
+  expect(chosen).toEqual([...names, undefined]);
+});

@@ -186,6 +186,12 @@ export const diskErrors: HuntScenario = {
       ['io-error-all', 'no-space'],
     ];
     addPair(schedule, listShapes(schedule.context, isSiteError, ...shapes.flat()));
+    // A log often has two frequent sites, and a short hunt has only this turn.
+    if (schedule.context.turn === 0 && schedule.faults.length > 1)
+      addStorageFault(
+        schedule,
+        listShapes(schedule.context, isSiteError, 'io-error-all', 'io-error')[0],
+      );
     addExposure(schedule);
     return schedule.faults;
   },
