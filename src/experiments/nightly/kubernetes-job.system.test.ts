@@ -110,7 +110,7 @@ describe.runIf(hasEngine)('the command of the Kubernetes Job', () => {
       ran.push(...printed.trimEnd().split('\n'));
     }
     const { combinations } = await readSuite(undefined, {});
-    const expected = combinations.flatMap(({ id }) => Array(id === 'raft hunt' ? 4 : 1).fill(id));
+    const expected = combinations.flatMap(({ id }) => (id === 'raft hunt' ? [id, id, id, id] : id));
     expect(ran.toSorted()).toEqual(expected.toSorted());
   });
 });

@@ -182,15 +182,15 @@ function checkReports(
   expect(excused).toBe(ran.filter(({ isExcused }) => isExcused).length);
 
   const lines = outcomeLines(result);
-  const find = (text: string, pattern: RegExp) => Array.from(text.matchAll(pattern), ([, x]) => x);
+  const find = (text: string, pattern: RegExp) =>
+    Array.from(text.matchAll(pattern), ([, x = '']) => x);
   const [outcomeSuite = ''] = junit.split('</testsuite>');
   expect(find(terminal, /^((?:exit \d+ \(|excused: ).*)$/gm)).toEqual(lines);
   // The summary and the page list the runs that could not test in a section of their own.
-  const sorted = lines.toSorted();
   expect(find(markdown, /^- ((?:exit|excused:) .*)$/gm).toSorted()).toEqual(
-    sorted.map(escapeMarkdown),
+    lines.map(escapeMarkdown).toSorted(),
   );
-  expect(find(page, /<li>((?:exit|excused:) .*?)<\/li>/g).toSorted()).toEqual(sorted);
+  expect(find(page, /<li>((?:exit|excused:) .*?)<\/li>/g).toSorted()).toEqual(lines.toSorted());
   expect(find(outcomeSuite, /(?:message="|<skipped>)([^"<]*)/g)).toEqual(lines);
   expect(/<(failure|error) /.test(junit)).toBe(exit !== 0);
   const [visible] = page.split('<script>');
