@@ -175,7 +175,7 @@ async function checkPage(page: string): Promise<readonly string[]> {
     if (code !== 0) problems.push(`${location} exited with ${String(code)}: ${stderr}`);
     // A dry run does not print the output of a real run.
     const isPlanned = commands.some((command) =>
-      /gong (run|test|hunt|bench|stale --target)\b/.test(command),
+      /gong (run|test|hunt|nightly|compare|bench|stale --target)\b/.test(command),
     );
     printed = isPlanned ? undefined : withoutTime(stdout);
   }
