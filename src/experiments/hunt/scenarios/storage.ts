@@ -186,12 +186,10 @@ export const diskErrors: HuntScenario = {
       ['io-error-all', 'no-space'],
     ];
     addPair(schedule, listShapes(schedule.context, isSiteError, ...shapes.flat()));
-    // A log often has two frequent sites, and a short hunt has only this turn.
+    // A short hunt has only this turn. If all nodes get an error, a leader that stops at its own
+    // error spares the followers, so one node also gets an error alone.
     if (schedule.context.turn === 0 && schedule.faults.length > 1)
-      addStorageFault(
-        schedule,
-        listShapes(schedule.context, isSiteError, 'io-error-all', 'io-error')[0],
-      );
+      addStorageFault(schedule, listShapes(schedule.context, isSiteError, 'no-space')[0]);
     addExposure(schedule);
     return schedule.faults;
   },
