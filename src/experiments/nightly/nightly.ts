@@ -49,7 +49,9 @@ export async function runNightlyCommand(
   );
   sendSeriesWrites(control, configs);
   if (flags.dryRun === true) {
-    sendText(control, cells.map(({ id }) => `${id}\n`).join(''));
+    // Scripts read the standard output as the combinations of one workload and one fault.
+    sendText(control, cells.map(({ id, hunt }) => (hunt ? '' : `${id}\n`)).join(''));
+    for (const { id, hunt } of cells) if (hunt) sendNote(control, `also runs: ${id}\n`);
     for (const problem of suite.skipped) sendNote(control, `skipped: ${problem}\n`);
     return { exit: EXIT.pass };
   }
