@@ -110,7 +110,9 @@ describe.runIf(hasEngine)('the command of the Kubernetes Job', () => {
       ran.push(...printed.trimEnd().split('\n'));
     }
     const { combinations } = await readSuite(undefined, {});
-    const expected = combinations.flatMap(({ id }) => (id === 'raft hunt' ? [id, id, id, id] : id));
+    const expected = combinations.flatMap(({ id, hunt }) =>
+      hunt ? Array.from({ length: 4 }, () => `also runs: ${id}`) : id,
+    );
     expect(ran.toSorted()).toEqual(expected.toSorted());
   });
 });
