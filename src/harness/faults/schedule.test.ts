@@ -387,6 +387,8 @@ test('overlap, a trigger or exact timing gives every scheduled fault its own lan
     { lane: 0, on: 'election', waitNs: 2 * SECOND },
   ]);
   expect(lanesOf(writeSchedule({ ...kill, after: '1s' }))).toEqual([0]);
+  for (const field of [{ round: 1 }, { latest: '9s' }])
+    expect(lanesOf(writeSchedule(kill, { ...kill, at: '7500ms', ...field }))).toEqual([0, 1]);
 });
 
 test('an unknown trigger or timing is rejected', () => {

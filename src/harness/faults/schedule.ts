@@ -37,7 +37,8 @@ export interface ScheduleLoadOptions {
 /**
  * Converts a schedule file into a plan, in time order. Faults that name their nodes hit exactly
  * those nodes at exactly their times. The others are resolved as with `--nemesis`, unless the file
- * has exact timing, overlapping faults, triggers, `after` or lanes: then every fault without a lane gets its own.
+ * has exact timing, overlapping faults, triggers, `after`, `latest`, rounds or lanes: then every
+ * fault without a lane gets its own.
  *
  * @throws UserError (`usage`): GONG-E122 for an invalid file, GONG-E123 for an unknown kind or
  *   shape, GONG-E124 for an unsupported fault, GONG-E125 for an unknown node, GONG-E126 if the run
@@ -53,8 +54,9 @@ export function loadScheduleAsFaultPlan(request: ScheduleLoadOptions): readonly 
       ({ victims, kind, shape }) => victims !== undefined && isAtSite(request, kind, shape),
     ) ||
     inOrder.some(
-      ({ on, afterNs, lane, atNs, durationNs }, i) =>
-        (on ?? afterNs ?? lane) !== undefined ||
+      ({ on, afterNs, lane, latestNs, round = 0, atNs, durationNs }, i) =>
+        (on ?? afterNs ?? lane ?? latestNs) !== undefined ||
+        round > 0 ||
         atNs + durationNs > (inOrder[i + 1]?.atNs ?? Infinity),
     );
   const early = inOrder.find(({ round = 0 }, i) => round < (inOrder[i - 1]?.round ?? 0));
