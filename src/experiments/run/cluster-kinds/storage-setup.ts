@@ -69,7 +69,7 @@ export const FAULTS_OF_LINK_PROXIES: readonly (readonly [string, string])[] =
 /** Returns the faults that this machine cannot inject, because the filter or the tracer does not work here. */
 export function probeFilteredFaults(usesFilter: FilterUse): readonly (readonly [string, string])[] {
   const isShortWrite: FilterUse = (nemesis, shape) =>
-    usesFilter(nemesis, shape) && shape.shape === 'short-write';
+    usesFilter(nemesis, shape) && shape.shape.startsWith('short-write');
   const problems = [
     [findFilterProblem(false), usesFilter],
     [findShortWriteProblem(), isShortWrite],
