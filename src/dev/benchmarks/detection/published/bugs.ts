@@ -167,7 +167,7 @@ export const UNREPRODUCED_BUGS: readonly UnreproducedBug[] = [
   {
     reports: [etcd(13_766), etcd(14_685)],
     symptom: 'Inconsistent revisions after a crash',
-    reason: 'No source has the affected releases of 3.5.',
+    reason: 'Neither Debian nor conda-forge has the affected releases of 3.5.',
   },
   {
     reports: [etcd(17_780), etcd(19_179)],
@@ -177,7 +177,7 @@ export const UNREPRODUCED_BUGS: readonly UnreproducedBug[] = [
   {
     reports: [etcd(17_529), etcd(20_221)],
     symptom: 'A watch loses events',
-    reason: 'No client starves its stream, or watches a future revision.',
+    reason: 'No client of Gong stops reading its watch, or watches a future revision.',
   },
   {
     reports: [etcd(18_667)],
@@ -192,7 +192,7 @@ export const UNREPRODUCED_BUGS: readonly UnreproducedBug[] = [
   {
     reports: [nats(7549), nats(7556)],
     symptom: 'A flipped bit loses messages',
-    reason: 'No source has 2.12, and `damage` lost nothing in 2.15.1.',
+    reason: 'Neither Debian nor conda-forge has 2.12, and `damage` lost nothing in 2.15.1.',
   },
   {
     reports: [nats(7545)],

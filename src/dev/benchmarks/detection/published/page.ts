@@ -46,8 +46,9 @@ export function formatPage(measurements: Measurements): string {
   const blocks = [
     '# Published bugs',
     '`npm run bench:detection -- published` measures and writes this page. The times are medians of the whole command on two shared\n' +
-      `cores. A hunt has no option but the release, \`--budget ${HUNT_BUDGET}\`, and \`--keep-going\`, because an old release has several bugs.\n` +
-      'A result counts only if its summary shows the reported symptom.',
+      'cores. A result counts only if its summary shows the reported symptom.',
+    '_Command_ counts the runs of the command below that showed the bug, and _Fixed release_ is its result on a release with the fix.\n' +
+      `_Hunt_ counts the hunts with \`--budget ${HUNT_BUDGET} --keep-going --no-shrink\` that found the bug.`,
     formatMarkdownTable([
       ['Report', 'Bug', 'Release', 'Command', 'Hunt', 'Fixed release'],
       ...rows,
