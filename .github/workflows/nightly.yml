@@ -69,7 +69,7 @@ jobs:
         with: { node-version: 24, cache: npm }
       # Only conda-forge has Kubernetes and CockroachDB.
       - uses: mamba-org/setup-micromamba@v2
-      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends etcd-server iproute2 iptables python3-lmdb rocksdb-tools python3-pysyncobj go-dqlite pgbouncer pgpool2 golang-go golang-github-hashicorp-raft-boltdb-dev
+      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends etcd-server iproute2 iptables python3-lmdb rocksdb-tools python3-pysyncobj go-dqlite openvswitch-common pgbouncer pgpool2 golang-go golang-github-hashicorp-raft-boltdb-dev
       - run: npm ci
       # Since 24.04, Ubuntu forbids the user namespaces of --cluster netns.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0

@@ -275,6 +275,8 @@ export type ConsistencyPromise = (
        * violation of the promise. `stale-read` and `lost-write` each include `stale-or-lost`.
        */
       readonly allows?: readonly AnomalyKind[] | undefined;
+      /** See `Weakness.faults`. Only a target file may set it. */
+      readonly faults?: Weakness['faults'];
       /** See `Weakness.needs`. */
       readonly needs?: WeaknessCondition | undefined;
       /** See `Weakness.windowNs`. */
@@ -788,6 +790,7 @@ export interface TargetDefinition<Server extends string = string> extends Target
   /**
    * Forms the cluster, for example with `init` and `join` requests, after Gong has started the nodes
    * for the first time. The nodes may not listen yet. Gong repeats the call until it resolves.
+   * A stack of `--compose` must form its cluster itself.
    */
   bootstrap?(nodes: readonly StartedNode[]): Promise<void> | void;
   /**

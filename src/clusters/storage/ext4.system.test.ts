@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
+import { propertyTestRuns } from '../../../checker/testing/runs.ts';
 import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import {
@@ -18,7 +19,7 @@ const canRun =
   (await isTestDependencyAvailable('seccomp')) &&
   (await isTestDependencyAvailable('python')) &&
   (await isTestDependencyAvailable('ext4'));
-const SEQUENCES = Number(process.env['GONG_RUNS'] ?? 60);
+const SEQUENCES = propertyTestRuns(480);
 /** A sync of the whole machine by another process makes ext4 keep more, so a mismatch is repeated. */
 const ATTEMPTS = 3;
 const FILES = ['a', 'b', 'c', 'd/e'];

@@ -227,7 +227,7 @@ function describeStopReason({ ending, report, precision, names, unit }: Comparis
         ending.errorsOf !== undefined && `the error rates are those of ${ending.errorsOf}`,
         ending.generatorLimited !== undefined &&
           `the load generator limited ${ending.generatorLimited.join(' and ')}, which can hide a difference`,
-        'a change of the machine between the benchmarks is part of the difference',
+        'the difference includes any change in the load of the machine between the benchmarks',
       ]
         .filter((part) => part !== false)
         .join('; ');

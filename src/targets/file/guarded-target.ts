@@ -139,9 +139,7 @@ function readPromisedConsistency(
 }
 
 /** A `weaker` promise with `faults` allows its anomalies only with those faults, as a weakness does. */
-function moveFaultsToWeakness(
-  promise: ConsistencyPromise & Pick<Weakness, 'faults'>,
-): ConsistencyPromise {
+function moveFaultsToWeakness(promise: ConsistencyPromise): ConsistencyPromise {
   if (promise.consistency !== 'weaker' || !isStringList(promise.faults)) return promise;
   const {
     allows = ['stale-read'],

@@ -20,7 +20,7 @@ export const DOCKER_CLUSTER_KIND: ClusterKind = {
   flag: '--cluster docker',
   about:
     'Docker containers (--cluster docker); membership, leadership, damage and wipe faults need ' +
-    'support from the target; clock faults need nodes that read the time through libc',
+    'support from the target; clock faults need the target raft',
   capabilities: new Set([
     ...LOCAL_CLUSTER_KIND.capabilities.values().filter((one) => one !== 'storage'),
     'loss',
