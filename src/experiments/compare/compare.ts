@@ -5,6 +5,7 @@ import {
   describeErrorRegression,
   findDisqualifiedWinner,
 } from './result.ts';
+import { runsOfVariant } from './comparison-report.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
 import { createComparisonDir, createStoredComparisonDir } from '../../results/run-dir.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
@@ -239,10 +240,12 @@ function comparisonFailureReasons(result: ComparisonResult): readonly FailureRea
   // A higher error rate decides the comparison, whatever the metric shows.
   if (errors !== undefined) return [errors, ...(answer === 'worse' ? [text] : [])].map(regression);
   if (answer === 'cannot tell') return [{ exit: EXIT.unknown, subject: null, text }];
-  if (answer !== 'worse') return [];
   const veto = findDisqualifiedWinner(result, report.primary);
-  if (veto === undefined) return [regression(text)];
-  // The first variant may be faster only because of the defect that disqualifies it.
+  if (veto === undefined) return answer === 'worse' ? [regression(text)] : [];
+  // A failed run of the second variant has its own exit code.
+  if (answer === 'better' && runsOfVariant(result.runs, 1).some(({ exit }) => exit !== 0))
+    return [];
+  // A variant may be faster only because of the defect that disqualifies it.
   const doubt = `the ${report.primary.metric.title} of this variant is not a valid reference: ${veto.why}`;
-  return [{ exit: EXIT.unknown, subject: names[0], text: doubt }];
+  return [{ exit: EXIT.unknown, subject: names[veto.variant], text: doubt }];
 }

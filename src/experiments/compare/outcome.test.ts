@@ -44,6 +44,16 @@ test('a comparison is inconclusive if the first variant is faster but fails more
   expect([exit, answer]).toEqual([2, 'cannot tell']);
 });
 
+test.each([0, 1])(
+  'a comparison is inconclusive if variant %i is faster, but its reads find no value',
+  (leader) => {
+    const found = decide(leader === 0 ? 2 : 0.5, ({ variant }) => ({
+      emptyReadShare: variant === leader ? 0.5 : 0,
+    }));
+    expect(found).toMatchObject({ exit: 2, answer: 'cannot tell' });
+  },
+);
+
 test('similar error rates or one disturbed run do not disqualify a variant', () => {
   expect(decide(0.5, ({ variant }) => makeCountsWithFailures(100 + 5 * variant)).answer).toBe(
     'better',
