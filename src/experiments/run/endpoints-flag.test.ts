@@ -114,6 +114,7 @@ test.each([
   ['postgres', 'postgres://h?sslmode=disable&channel_binding=require', 'needs TLS'],
   ['postgres', 'mysql://u:hunter2@h', 'has the scheme mysql'],
   ['mysql', 'mysql://h?ssl=true&ssl-mode=DISABLED', 'contradicts itself'],
+  ['mysql', 'mysql://h?ssl-mode=VERIFY_IDENTITY&sslMode=trust', 'different values for ssl-mode'],
   ['redis', 'redis://:hunter2@h?cacert=x', 'use rediss://'],
   ['redis', 'redis://h/hunter2', 'invalid database'],
   ['etcd', 'https://u:hunter2@h', 'ETCDCTL_PASSWORD'],

@@ -19,7 +19,10 @@ export class UrlParameters {
   readonly #variables: Readonly<Record<string, string>>;
   readonly #warnings: string[] = [];
 
-  /** @param variables - for each name, the environment variable that applies if the URL lacks it */
+  /**
+   * @param variables - for each name, the environment variable that applies if the URL lacks it
+   * @throws UserError (`usage`, GONG-E484) if two spellings of one name have different values
+   */
   constructor(
     url: string,
     parameters: EndpointUrl['parameters'],
@@ -28,6 +31,16 @@ export class UrlParameters {
     this.#url = url;
     this.#unread = new Map(parameters.map((pair) => [normalize(pair[0]), pair]));
     this.#variables = variables;
+    for (const [name, value] of new Map(parameters)) {
+      const [last = name, lastValue = value] = this.#unread.get(normalize(name)) ?? [];
+      if (normalize(value) !== normalize(lastValue))
+        throw endpointError(
+          url,
+          `has different values for ${name} and ${last}`,
+          'Gong reads both as one parameter',
+          'remove one of them',
+        );
+    }
   }
 
   /** Returns the value of the first of these synonyms that has one. */
