@@ -20,7 +20,7 @@ export interface LoggedMessage {
   readonly truncated?: string;
 }
 
-function olderSegmentOf(file: string): string {
+export function olderSegmentOf(file: string): string {
   return file.replace(/\.jsonl$/, '.1.jsonl');
 }
 

@@ -13,7 +13,8 @@ test('pruning a passed run deletes its history but keeps its outcome for listing
   const outcome = { type: 'outcome', exit: 0, expectations: null };
   mkdirSync(path.join(directory, 'logs'));
   writeFileSync(path.join(directory, 'logs/n1.log'), 'ready\n');
-  writeFileSync(path.join(directory, 'history.jsonl'), '{}\n');
+  for (const name of ['history.jsonl', 'messages.jsonl', 'messages.1.jsonl'])
+    writeFileSync(path.join(directory, name), '{}\n');
   writeFileSync(
     path.join(directory, 'cluster.jsonl'),
     `{"type":"node"}\n${JSON.stringify(outcome)}\n`,

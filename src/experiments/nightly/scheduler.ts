@@ -29,6 +29,7 @@ import { chooseReplay, findChangedCombination, isOfShard } from './replays.ts';
 import type { RunLogFields } from './run-facts.ts';
 import { selectSuiteLines, type TrackedFinding } from './tracked-findings.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
+import { olderSegmentOf } from '../../results/message-log.ts';
 import { runPaths } from '../../results/paths.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 
@@ -472,10 +473,12 @@ function createBugSearchJob(cell: Combination, seed: string, why: string): Night
 
 /** Deletes the large files of a passed run, keeping its statistics, verdict and outcome. */
 export async function deletePassedRunLargeFiles(directory: string): Promise<void> {
-  const { history, cluster, opsCsv, staleCsv, report, logsDir, archiveDir } = runPaths(directory);
+  const { history, cluster, opsCsv, staleCsv, report, logsDir, archiveDir, messages } =
+    runPaths(directory);
   // Run listings read the outcome from the last line of the cluster log.
   const outcome = (await readFile(cluster, 'utf8')).trimEnd().split('\n').at(-1) ?? '';
   await writeAtomically(cluster, `${outcome}\n`);
-  const large = [history, opsCsv, staleCsv, report, logsDir, archiveDir];
+  const segments = [messages, olderSegmentOf(messages)];
+  const large = [history, opsCsv, staleCsv, report, logsDir, archiveDir, ...segments];
   await Promise.all(large.map((file) => rm(file, { recursive: true, force: true })));
 }
