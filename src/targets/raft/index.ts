@@ -172,8 +172,8 @@ function membershipFlags({ node, peers, initial }: LaunchRequest): readonly stri
   return [initial.includes(node) ? `--initial=${initial.join(',')}` : '--join'];
 }
 
-/** A lock expires by the wall-clock times that leaders write into the log. */
-const LEASES = { toleranceNs: 500_000_000, followWallClock: true };
+/** A lock expires by the times in the log, which follow the leader's monotonic clock. */
+const LEASES = { toleranceNs: 500_000_000 };
 
 function promisedConsistency(readMode: string): ConsistencyPromise {
   // Lease reads are linearizable too, as long as clock drift stays within raft.leaseDrift.
