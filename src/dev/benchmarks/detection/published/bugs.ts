@@ -155,7 +155,7 @@ export const PUBLISHED_BUGS: readonly PublishedBug[] = [
       '--nodes 3 --concurrency 3 --isolation repeatable-read --set workload.length=12 --duration 15s',
     isolation: 'snapshot-isolation',
     evidence: [/^lost-update violates/m],
-    whyNoHunt: 'Galera needs `--nodes`',
+    whyNoHunt: 'Not run: a default hunt has one server',
   },
 ];
 
@@ -197,7 +197,7 @@ export const UNREPRODUCED_BUGS: readonly UnreproducedBug[] = [
   {
     reports: [nats(7545)],
     symptom: 'A membership change loses messages',
-    reason: 'NATS has no `membership` fault.',
+    reason: 'Gong has no `membership` fault for NATS.',
   },
   {
     reports: [jepsen('MongoDB 4.2.6')],
