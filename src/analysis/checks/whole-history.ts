@@ -1,8 +1,10 @@
 // Reads a history for a `WholeHistoryCheck`, and turns the result into a verdict.
+import { formatDuration } from '../../lib/duration.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { unlessAborted } from '../../lib/unless-aborted.ts';
 import type { JudgeVerdict, UndecidedReason } from '../../results/verdict.ts';
-import { AnnotationCollector, type Annotations } from '../eventual/annotations.ts';
+import { AnnotationCollector } from '../eventual/annotations.ts';
+import type { MergedHistory } from '../histories/merged.ts';
 import { type HistoryReadSettings, type LoadedHistory, readHistory } from '../histories/read.ts';
 import { AnalysisBudget, type AnalysisLimits, ReadAbortedError } from '../judge/analysis-budget.ts';
 import type { AnalysisRequest, ModelVerdictResult } from '../judge/analysis.ts';
@@ -62,7 +64,8 @@ export async function judgeRunHistory(
 }
 
 /**
- * Checks the files of `gong check`.
+ * Checks the files of `gong check`. With `clockErrorNs`, the verdict is unknown if a clock error of
+ * that size explains every anomaly.
  *
  * @throws UserError (`usage`), with GONG-E392 for a flag that does not apply; ReadAbortedError
  */
@@ -73,12 +76,8 @@ export async function judgeHistoryFiles(
   allowance: AnalysisBudget,
 ): Promise<ModelVerdictResult> {
   const { model, needs, hasKeysInValues = false } = check;
-  const { name, reading = {}, run, convergenceWaitNs: waitNs } = request;
-  const given = {
-    '--engine': request.engine,
-    '--clock-error': request.clockErrorNs,
-    '--initial': reading.firstStates,
-  };
+  const { name, reading = {}, run, convergenceWaitNs: waitNs, clockErrorNs = 0 } = request;
+  const given = { '--engine': request.engine, '--initial': reading.firstStates };
   const [flag] = Object.entries(given).find(([, value]) => value !== undefined) ?? [];
   if (flag !== undefined) {
     throw usageError({
@@ -94,21 +93,30 @@ export async function judgeHistoryFiles(
     ...(!hasKeysInValues && run === undefined && { isIndependent: 'auto' }),
     ...reading,
   };
-  const read = async (): Promise<readonly [LoadedHistory, Annotations]> => {
+  const collector = new AnnotationCollector();
+  const read = async (): Promise<MergedHistory> => {
     await logs.open();
-    const collector = new AnnotationCollector();
-    const merged = await logs.readObserved(settings, collector.createObserver);
-    const ordered = logs.guard(() => merged.orderByTime(0));
-    return [ordered, collector.finish(ordered)];
+    return logs.readObserved(settings, collector.createObserver);
   };
-  const [history, annotations] = (await unlessAborted(read(), request.signal)) ?? [];
-  if (history === undefined) throw new ReadAbortedError('interrupted');
-  const verdict = await judgeHistory(check, history, { name, waitNs, annotations }, allowance);
+  const merged = await unlessAborted(read(), request.signal);
+  if (merged === undefined) throw new ReadAbortedError('interrupted');
+  const order = (slackNs: number): LoadedHistory => logs.guard(() => merged.orderByTime(slackNs));
+  const judge = (one: LoadedHistory): Promise<JudgeVerdict> =>
+    judgeHistory(check, one, { name, waitNs, annotations: collector.finish(one) }, allowance);
+  const history = order(0);
+  let verdict = await judge(history);
+  if (verdict.valid === false && clockErrorNs > 0) {
+    verdict = await judge(order(clockErrorNs));
+    if (verdict.valid === true)
+      verdict = { ...verdict, ...makeSingleKeyVerdict({ ...verdict, valid: 'unknown' }, 'clocks') };
+  }
   const decidedBy = run !== undefined && request.model === undefined ? 'run' : 'user';
   const type = needs.allowsLag === true ? 'eventual' : 'whole-history';
   const interpretation = { type, model, decidedBy } as const;
   const remarks = history.remarks.filter(
     (one) => !hasKeysInValues || !one.includes('without a key'),
   );
+  if (verdict.unknown[0]?.reason === 'clocks')
+    remarks.push(`a clock error of ${formatDuration(clockErrorNs)} explains every anomaly`);
   return { type: 'model', interpretation, verdict, remarks, fields: history.fields };
 }

@@ -56,8 +56,7 @@ export async function analyzeWithChosenCheck(
   const analysis = await analyze(request);
   if (analysis.fields?.durations === undefined) return analysis;
   const { resolveDurationDoubts } = await import('./duration-doubts.ts');
-  const isWhole = typeof choice.model === 'string' && WHOLE_HISTORY_CHECKS.has(choice.model);
-  return await resolveDurationDoubts(analysis, request, analyze, !isWhole);
+  return await resolveDurationDoubts(analysis, request, analyze);
 }
 
 async function analyzeFiles(

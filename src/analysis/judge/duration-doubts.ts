@@ -11,18 +11,16 @@ type Analyze = (request: AnalysisRequest) => Promise<HistoryAnalysisResult>;
  * Returns a verdict that rests on neither doubt.
  *
  * @param first - the result of `analyze(request)`
- * @param allowsClockError - whether the check can widen operations
  * @throws UserError GONG-E637 if the verdict depends on the meaning of the time
  */
 export async function resolveDurationDoubts(
   first: HistoryAnalysisResult,
   request: AnalysisRequest,
   analyze: Analyze,
-  allowsClockError: boolean,
 ): Promise<HistoryAnalysisResult> {
   const { assumedStart: field, roundingNs = 0 } = first.fields?.durations ?? {};
   const allowForRounding = async (exact: HistoryAnalysisResult, its: AnalysisRequest) => {
-    const isSettled = !allowsClockError || (its.clockErrorNs ?? 0) >= roundingNs / 2;
+    const isSettled = (its.clockErrorNs ?? 0) >= roundingNs / 2;
     if (isSettled || validityOf(exact) !== false) return exact;
     const widened = await analyze({ ...its, clockErrorNs: roundingNs / 2 });
     if (validityOf(widened) === false) return exact;

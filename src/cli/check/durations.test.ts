@@ -113,6 +113,19 @@ describe('one time and a duration', () => {
     expect(await run('stale', log(22), { timeIs: 'start' })).toMatch(/rounded to 1.00 ms.*\(1\)/);
   });
 
+  test('an anomaly of an eventual set within the rounding is undecided too', async () => {
+    const check = (addMs: number) => {
+      const lines = [
+        { process: 0, f: 'read', value: [1], start_ms: 10, duration_ms: 1 },
+        { process: 1, f: 'add', value: 1, start_ms: addMs, duration_ms: 1 },
+        { process: 0, f: 'read', value: [1], start_ms: 99_000, duration_ms: 1 },
+      ];
+      return run('check', jsonl(...lines), { model: 'eventual-set' });
+    };
+    expect(await check(12)).toMatch(/^2 .*explains every anomaly.*rounded to 1.00 ms/s);
+    expect(await check(13)).toMatch(/^1 .*unsent-value/s);
+  });
+
   test.each(['start', 'end'] as const)(
     'a correct store that logs the truncated %s is never blamed',
     async (timeIs) => {
