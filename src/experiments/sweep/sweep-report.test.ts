@@ -36,6 +36,15 @@ test('a sweep marks the Pareto-optimal combinations, and never one with a violat
   expect(report[0]?.spreads).toContainEqual({ middle: 0.5, min: 0, max: 1 });
 });
 
+test.each([
+  ['--fault-duration=1s', 'v'],
+  ['--faults-at-once', 'v'],
+  ['--read-from', 'v'],
+  ['--operation-timeout', ''],
+])('a variant with %s has the load "%s"', (flag, load) => {
+  expect(buildCombinationLabels([{ name: 'v', words: [flag] }]).load).toBe(load);
+});
+
 test('combinations compete for the Pareto front only with others under the same load', () => {
   const variant = (name: string, ...words: readonly string[]) => ({ name, words });
   const combinations = [variant('calm', '--nemesis', 'none'), variant('slow', '--schedule=s.json')]

@@ -4,6 +4,8 @@ import {
   SIGNIFICANCE_LEVEL,
 } from '../../analysis/statistics/comparison.ts';
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
+import { flagOfOption } from '../../lib/options/command-line.ts';
+import { listOptionsAffecting } from '../../lib/options/values.ts';
 import {
   hasMetricValues,
   type MeasuredRun,
@@ -66,12 +68,17 @@ export interface CombinationReport extends CombinationLabels {
   readonly ratios: readonly Pick<PairedComparisonResult, 'pairs' | 'ratio' | 'low' | 'high'>[];
 }
 
-/** Matches the options of `gong run` that change the load rather than the store's configuration. */
-const LOAD_OPTION_PATTERN =
-  /^--(nemesis|nemesis-interval|schedule|rate|duration|concurrency|workload|key-ops|values|read-from)\b/;
+/** The flags of `gong run` that change the load or the faults rather than the store's configuration. */
+const LOAD_FLAGS: ReadonlySet<string> = new Set(
+  [...listOptionsAffecting('load', 'faults'), 'readFrom']
+    // A timeout is a setting of the clients that users tune.
+    .filter((name) => name !== 'operationTimeout')
+    .map((name) => flagOfOption(name)),
+);
+const isLoadFlag = (word: string): boolean => LOAD_FLAGS.has(word.replace(/=.*/s, ''));
 
 export function buildCombinationLabels(choices: readonly NamedRunArgs[]): CombinationLabels {
-  const loads = choices.filter(({ words }) => words.some((arg) => LOAD_OPTION_PATTERN.test(arg)));
+  const loads = choices.filter(({ words }) => words.some(isLoadFlag));
   const named = (some: readonly NamedRunArgs[]): string => some.map(({ name }) => name).join(' ');
   const settings = choices.filter((choice) => !loads.includes(choice));
   return { name: named(choices), settings: named(settings), load: named(loads) };
