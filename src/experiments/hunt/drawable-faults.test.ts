@@ -4,7 +4,7 @@ import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
 import { NETNS_CLUSTER_KIND } from '../run/cluster-kinds/netns.ts';
 import { loadDeclaredFaults } from '../run/custom-nemesis.ts';
 import { loadSystemUnderTest, type SystemUnderTest } from '../run/system.ts';
-import { listDrawableFaults } from './drawable-faults.ts';
+import { findDelayKind, listDrawableFaults } from './drawable-faults.ts';
 import type { SearchSpace } from './space.ts';
 import { listUndrawnFaults } from './untested.ts';
 
@@ -50,7 +50,9 @@ test.each([
   const weaknesses = [
     { allows: ['lost-write' as const], note: 'writes are lost', faults: [fault] },
   ];
-  expect(listNames({ ...system, promise: { ...system.promise, weaknesses } })).toEqual(drawn);
+  const weak = { ...system, promise: { ...system.promise, weaknesses } };
+  expect(listNames(weak)).toEqual(drawn);
+  expect(findDelayKind(weak, listDrawableFaults(weak), undefined)).toBe(drawn[1]);
 });
 
 test('a hunt loses responses only with link proxies, and never depends on responses', async () => {

@@ -112,24 +112,22 @@ function widenToImpliedKinds(survives: readonly string[]): readonly string[] {
   return survives.map((spec) => implied.find(({ kind }) => namesKind([spec], kind))?.kind ?? spec);
 }
 
-/**
- * A store that survives every partition also survives resets and delays. That does not follow if it
- * documents a weakness under partitions: they could provoke that weakness without its excuse.
- */
-function listMilderLinkFaults(
-  { promise, unsupportedFaults }: FaultSystem,
-  survives: readonly string[],
-): readonly string[] {
+/** A store that survives every partition also survives resets and delays. */
+function listMilderLinkFaults(system: FaultSystem, survives: readonly string[]): readonly string[] {
+  if (!survives.includes(partition.kind) || isWeakUnderPartitions(system)) return [];
+  return [slow.kind, reset.kind].filter(
+    (kind) => !namesKind(survives, kind) && !system.unsupportedFaults.has(kind),
+  );
+}
+
+/** A reset or a delay could provoke such a weakness without its excuse. */
+function isWeakUnderPartitions({ promise }: FaultSystem): boolean {
   const cuts = partition.shapes.map((one) => ({
     kind: partition.kind,
     shape: one.shape,
     effects: listEffects(partition, one),
   }));
-  const isWeak = promise.weaknesses?.some(({ faults = [] }) => wasFaultInjected(faults, cuts));
-  if (!survives.includes(partition.kind) || isWeak === true) return [];
-  return [slow.kind, reset.kind].filter(
-    (kind) => !namesKind(survives, kind) && !unsupportedFaults.has(kind),
-  );
+  return (promise.weaknesses ?? []).some(({ faults = [] }) => wasFaultInjected(faults, cuts));
 }
 
 function namesKind(specs: readonly string[], kind: string): boolean {
@@ -149,7 +147,8 @@ export function findDelayKind(
 ): string | undefined {
   const kind = nemeses.values().find((one) => one.withDelay !== undefined)?.kind ?? '';
   if (drawable.some((one) => one.kind === kind && !one.isRestricted)) return kind;
-  if (named !== undefined || !drawable.some(isPartition)) return undefined;
+  if (named !== undefined || !drawable.some(isPartition) || isWeakUnderPartitions(system))
+    return undefined;
   const target = { ...system.target, survives: [kind], faults: undefined };
   return listDrawableFaults({ ...system, target })[0]?.kind;
 }
