@@ -24,7 +24,7 @@ const SQLITE_BUSY_ERROR_CODE = 5;
  * @throws DirectoryInUse; also file system errors
  */
 export async function lockDirectory(directory: string): Promise<Disposable> {
-  fs.mkdirSync(directory, { recursive: true });
+  await createDurably(directory);
   const file = path.join(fs.realpathSync(directory), LOCK_FILE);
   if (Buffer.byteLength(file) > LOCK_PATH_BYTES_MAX) return lockWithAbstractSocket(directory);
   const database = new DatabaseSync(file);
@@ -56,4 +56,15 @@ async function lockWithAbstractSocket(directory: string): Promise<Disposable> {
 
 function directoryInUseError(directory: string, cause: unknown): DirectoryInUse {
   return new DirectoryInUse(`another process is using ${directory}`, { cause });
+}
+
+/** SAFETY: a power failure may lose a new directory with its synced files, unless its parent is synced. */
+async function createDurably(directory: string): Promise<void> {
+  const first = fs.mkdirSync(directory, { recursive: true });
+  if (first === undefined) return;
+  const existing = path.dirname(path.resolve(first));
+  for (let one = path.resolve(directory); one.length > existing.length; one = path.dirname(one)) {
+    await using parent = await fs.promises.open(path.dirname(one), 'r');
+    await parent.sync();
+  }
 }
