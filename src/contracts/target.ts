@@ -502,7 +502,7 @@ export interface TargetTraits {
   readonly protocol?: 'raft' | undefined;
   /**
    * The faults under which the store keeps its promise, such as `power` or `kill:one`. A hunt draws
-   * these faults, and `partition` implies `reset` and `slow`. `wipe` is available only if it is listed,
+   * these faults, and `partition` usually implies `reset` and `slow`. `wipe` is available only if it is listed,
    * and `wipe:during-faults` also lets it overlap other faults. Defaults to `['partition', 'kill',
    * 'pause']`.
    */

@@ -48,21 +48,26 @@ function weaknessesOfGuarantee(promise: ConsistencyPromise): readonly Weakness[]
   ];
 }
 
-const PROMISE_MEMBERS: Record<keyof Extract<ConsistencyPromise, { consistency: 'weaker' }>, true> =
-  {
-    consistency: true,
-    note: true,
-    allows: true,
-    needs: true,
-    needsOldLeader: true,
-    windowNs: true,
-    models: true,
-    isolation: true,
-    leaderServesReads: true,
-    weaknesses: true,
-    clockOffset: true,
-    leases: true,
-  };
+/** Valid `faults` have moved into a weakness when the target file was read. */
+type PromiseMember = Exclude<
+  keyof Extract<ConsistencyPromise, { consistency: 'weaker' }>,
+  'faults'
+>;
+
+const PROMISE_MEMBERS: Record<PromiseMember, true> = {
+  consistency: true,
+  note: true,
+  allows: true,
+  needs: true,
+  needsOldLeader: true,
+  windowNs: true,
+  models: true,
+  isolation: true,
+  leaderServesReads: true,
+  weaknesses: true,
+  clockOffset: true,
+  leases: true,
+};
 
 /** Released target files may have unknown members, so these cause a warning instead of an error. */
 export function describeIgnoredMembers(promise: ConsistencyPromise): readonly string[] {

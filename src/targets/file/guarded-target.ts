@@ -36,7 +36,6 @@ import {
   type UserCodeBoundary,
 } from './user-code.ts';
 import { WrittenTypesByModel } from './values.ts';
-import type { Weakness } from '../../contracts/anomaly.ts';
 
 /** A target file's definition, and the error boundary in which its functions must run. */
 interface DefinitionWithErrorBoundary {
