@@ -19,7 +19,9 @@ export const CAS_ARGUMENT_FIELDS: readonly FieldName[] = ['expected', 'newValue'
 const OMISSIBLE_FLAGS: readonly FieldName[] = ['applied', 'found', 'success'];
 /** The values that recorders give to a read of an absent key. */
 export const PLACEHOLDERS: readonly Json[] = [0, '', false, -1, '0'];
-const ROLLBACK_PATTERN = /abort|roll(?:ed)?.?back|conflict|deadlock|serializ/i;
+const ROLLBACK_PATTERN = /roll(?:ed)?.?back|conflict|deadlock|(?<!de)serializ/i;
+/** The abort of one of these ends only the wait for the response. */
+const TRANSPORT_PATTERN = /conn|socket|network|stream|AbortError|operation|request|signal/i;
 
 /**
  * Joins what a recorder spreads over several fields: the outcome of an operation, the arguments of a
@@ -379,7 +381,9 @@ function mayHaveCommitted({ fields, dropped }: TranslatedEntry): boolean {
     : dropped
         .filter(([name, its]) => isFailureWord(its) && guessFieldRole(name) !== 'context')
         .map(([, its]) => its);
-  return reasons.length > 0 && !ROLLBACK_PATTERN.test(JSON.stringify(reasons));
+  const text = JSON.stringify(reasons);
+  const isAborted = /abort/i.test(text) && !TRANSPORT_PATTERN.test(text);
+  return reasons.length > 0 && !isAborted && !ROLLBACK_PATTERN.test(text);
 }
 
 function isSuccessful({ type, start, end, error }: JsonObject): boolean {

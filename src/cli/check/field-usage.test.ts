@@ -360,6 +360,16 @@ test.each<[claim: string, history: string, expected: RegExp, flags?: Flags]>([
     /^0 /,
   ],
   [
+    'an aborted connection is no aborted transaction',
+    flaggedDirtyRead({ committed: false, error: 'read ECONNABORTED' }),
+    /^0 /,
+  ],
+  [
+    'an error that reports an abort makes a transaction fail',
+    flaggedDirtyRead({ committed: false, error: 'transaction aborted' }),
+    /^1 .*G1a/s,
+  ],
+  [
     'an empty outcome gets a note',
     table('op,value,ok', 'put,4,true', 'put,5,', 'get,4,true'),
     /^1 .*empty outcome/s,
