@@ -46,8 +46,9 @@ export class DirectoryDataLocator extends DataTracker {
         return [];
       }
     });
+    // A file that was read after its last change keeps its access time, so that read counts too.
     const wasRead = ({ fd, before }: (typeof files)[number]): boolean =>
-      fs.fstatSync(fd).atimeMs > before.atimeMs;
+      fs.fstatSync(fd).atimeMs > Math.min(before.atimeMs, before.mtimeMs);
     return {
       paths: files.map(({ name }) => name),
       listRead: async () => files.filter(wasRead).map(({ name }) => name),

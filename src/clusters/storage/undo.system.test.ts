@@ -191,6 +191,15 @@ describe.runIf(canRun)('a power failure', () => {
     ]);
   });
 
+  test('names an unsynced file outside the data directory that the node has read before', async () => {
+    await using program = await startWatchedProgram('ext4');
+    await program.perform(...Array.from({ length: 10 }, () => append('../state', 1)));
+    // The access time must be later than the last change, even with a coarse clock.
+    await sleep(50);
+    await program.perform(['read', '../state']);
+    expect(await findUntested(program, [['read', '../state']])).toEqual([['state', 'outside']]);
+  });
+
   test('names a mapping that is too large to copy, which is untested unless the node syncs it', async () => {
     await using program = await startWatchedProgram('ext4');
     await program.perform(
