@@ -2,6 +2,7 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { USER_HISTORIES_DIR } from '../../testing/needs.ts';
 import { GONG_PROGRAM, startProcess, createTempDirectory } from '../gong.ts';
+import { requireNoErrors, unexpectedExit } from '../inconclusive.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const CASE_SCRIPTS_DIR = path.join(USER_HISTORIES_DIR, '../measuring');
@@ -75,7 +76,7 @@ export const falseGreens: Scenario = {
     const shim = `#!/bin/bash\nexec '${process.execPath}' '${GONG_PROGRAM}' "\${@/#1h/45s}"\n`;
     writeFileSync(path.join(folder.path, 'gong'), shim, { mode: 0o755 });
     const env = { PATH: `${folder.path}${path.delimiter}${process.env['PATH']}` };
-    const failures: string[] = [];
+    const failures: Error[] = [];
     for (const [name, expected] of Object.entries(EXPECTED_SCRIPT_RESULTS)) {
       if (isShort) break;
       const options = { id, command: 'bash', cwd: folder.path, env };
@@ -85,9 +86,10 @@ export const falseGreens: Scenario = {
       ).ended;
       const problems = findOutputMismatches(expected, stdout, stderr);
       log(`${name}: ${problems.join('; ') || 'right'} (${seconds.toFixed(0)} s)`);
-      if (problems.length > 0) failures.push(`${name}:\n${stdout}${stderr}`);
+      if (problems.length > 0)
+        failures.push(toFailure(expected, stdout, `${name}:\n${stdout}${stderr}`));
     }
-    must(failures.length === 0, failures.join('\n'));
+    requireNoErrors(failures);
     const unknown = names.filter((name) => !(name in EXPECTED_SCRIPT_RESULTS));
     must(unknown.length === 0, `no result is expected of ${unknown.join(', ')}`);
     if (isShort)
@@ -95,12 +97,26 @@ export const falseGreens: Scenario = {
   },
 };
 
+function listPrintedExits(stdout: string): readonly number[] {
+  return Array.from(stdout.matchAll(/(?:^|: )exit (\d+)$/gm), ([, code]) => Number(code));
+}
+
+/** The first unexpected exit code decides whether the script is wrong or only inconclusive. */
+function toFailure(
+  { exits, orExits = exits }: ExpectedScriptResult,
+  stdout: string,
+  message: string,
+): Error {
+  const code = listPrintedExits(stdout).find((one, i) => one !== exits[i] && one !== orExits[i]);
+  return unexpectedExit(code ?? null, message);
+}
+
 function findOutputMismatches(
   { exits, orExits = exits, shows = [], lacks }: ExpectedScriptResult,
   stdout: string,
   stderr: string,
 ): string[] {
-  const printed = Array.from(stdout.matchAll(/(?:^|: )exit (\d+)$/gm), ([, code]) => Number(code));
+  const printed = listPrintedExits(stdout);
   return [
     ...([exits, orExits].some((codes) => codes.join() === printed.join())
       ? []
