@@ -22,10 +22,12 @@ export function stampSources(root) {
       .map((entry) => `${entry.parentPath}/${entry.name}`),
   );
   const others = OTHER_INPUTS.map((name) => path.join(root, name)).filter(fs.existsSync);
+  // A container that mounts the clone at another path must run the same code as the host.
+  const prefixLength = path.join(root, '/').length;
   return [...sources, ...others]
     .map((file) => {
       const { size, mtimeMs } = fs.statSync(file);
-      return `${file} ${size} ${mtimeMs}\n`;
+      return `${file.slice(prefixLength)} ${size} ${mtimeMs}\n`;
     })
     .join('');
 }

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -26,6 +26,12 @@ test('a bundle stays current after a change to a test or a page', () => {
   write('docs/a.md', '');
   expect(isBundleCurrent(root)).toBe(true);
   expect(isBundleCurrent(`${root}/`)).toBe(true);
+});
+
+test('a bundle stays current at another path of the clone', () => {
+  const { root } = buildClone();
+  symlinkSync(root, path.join(root, 'elsewhere'));
+  expect(isBundleCurrent(path.join(root, 'elsewhere'))).toBe(true);
 });
 
 test.each([
