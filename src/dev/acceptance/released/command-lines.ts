@@ -43,7 +43,19 @@ function parseLine(line: string): KitCommandCase {
     !args.includes('--seed') &&
     !args.includes('--schedule');
   const seed = drawsSeed ? ['--seed', '7'] : [];
-  return { text: line.slice(code.length + 1), exit: Number(code), args: [...args, ...seed], type };
+  const exit = Number(code);
+  const timed = exit === 1 ? extendUntilViolation(args) : args;
+  return { text: line.slice(code.length + 1), exit, args: [...timed, ...seed], type };
+}
+
+/**
+ * Concurrent writes can hide a flaw for a thousand operations, which is all that a busy machine
+ * completes in the recorded duration. A run with faults keeps its duration, which shapes its plan.
+ */
+function extendUntilViolation(args: readonly string[]): readonly string[] {
+  const hasFaults = args.includes('--nemesis') || args.includes('--schedule');
+  if (hasFaults || !args.includes('--stop-on-violation')) return args;
+  return args.map((arg, i) => (args[i - 1] === '--duration' ? '2m' : arg));
 }
 
 function classifyCommand(args: readonly string[]): KitCommandCase['type'] {
