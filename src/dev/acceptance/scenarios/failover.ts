@@ -4,7 +4,7 @@ import { readRunRecord } from '../../../report/index.ts';
 import type { RunJson } from '../../../report/json.ts';
 import { USER_HISTORIES_DIR } from '../../testing/needs.ts';
 import { createTempDirectory, gong, requireJsonResult } from '../gong.ts';
-import { requireExit } from '../inconclusive.ts';
+import { Inconclusive, requireExit } from '../inconclusive.ts';
 import { commandOf } from '../message-programs.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -48,6 +48,7 @@ export const slowTakeover: Scenario = {
 
     // A busy machine can depose the leader, and a slow takeover would then refuse every operation.
     const steady = await run('--duration 6s', { TAKEOVER_MS: '0' });
+    if (steady.exit === 75) throw new Inconclusive(JSON.stringify(steady));
     const { statistics } = await readRunRecord(path.resolve(directory.path, steady.directory));
     const { ok = 0, fail = 0 } = statistics?.operations ?? {};
     must(
