@@ -1,3 +1,4 @@
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
 import { readRunRecord } from '../../../report/index.ts';
@@ -9,7 +10,17 @@ import { commandOf } from '../message-programs.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const CASES_DIR = path.join(USER_HISTORIES_DIR, '..');
-const SLOW_TAKEOVER = ['--target', `${CASES_DIR}/new-stores/slow-takeover.mjs`];
+/**
+ * The mock makes the first probed address its leader. Gong's strict probes of a starting node also
+ * go to the peer port, so they must not reach the mock.
+ */
+const SLOW_TAKEOVER_TARGET = `
+import { target as mock } from ${JSON.stringify(`${CASES_DIR}/new-stores/slow-takeover.mjs`)};
+export const target = {
+  ...mock,
+  probe: async (url, ns, isStrict) => (isStrict ? undefined : mock.probe(url, ns)),
+};
+`;
 const TAKEOVER_FLAGS = '--duration 9s --rate 100/s --nemesis partition:leader';
 const MAELSTROM_FLAGS = '--node-count 3 --concurrency 4n --rate 30 --time-limit 60';
 
@@ -34,8 +45,13 @@ export const slowTakeover: Scenario = {
   async run({ isShort, id, log, requireSuccesses }) {
     await using directory = await createTempDirectory();
     const options = { id, cwd: directory.path };
+    const target = path.join(directory.path, 'slow-takeover.mjs');
+    await writeFile(target, SLOW_TAKEOVER_TARGET);
     const run = (flags: string, env: NodeJS.ProcessEnv = {}) =>
-      performCommand<RunJson>(['run', ...SLOW_TAKEOVER], `${flags} --no-html`, { ...options, env });
+      performCommand<RunJson>(['run', '--target', target], `${flags} --no-html`, {
+        ...options,
+        env,
+      });
     const search = async (seed: number, exits: readonly number[]): Promise<boolean> => {
       const { exit, diagnoses, gateFailures } = await run(`${TAKEOVER_FLAGS} --seed ${seed}`);
       const text = `seed ${seed}: exit ${exit} ${diagnoses?.[0]?.title ?? gateFailures[0]?.sentence ?? ''}`;
