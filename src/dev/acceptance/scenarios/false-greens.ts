@@ -2,7 +2,7 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { USER_HISTORIES_DIR } from '../../testing/needs.ts';
 import { GONG_PROGRAM, startProcess, createTempDirectory } from '../gong.ts';
-import { requireNoErrors, unexpectedExit } from '../inconclusive.ts';
+import { Inconclusive, requireNoErrors, unexpectedExit } from '../inconclusive.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const CASE_SCRIPTS_DIR = path.join(USER_HISTORIES_DIR, '../measuring');
@@ -101,14 +101,16 @@ function listPrintedExits(stdout: string): readonly number[] {
   return Array.from(stdout.matchAll(/(?:^|: )exit (\d+)$/gm), ([, code]) => Number(code));
 }
 
-/** The first unexpected exit code decides whether the script is wrong or only inconclusive. */
+/** A script is inconclusive only if all of its unexpected exit codes are. */
 function toFailure(
   { exits, orExits = exits }: ExpectedScriptResult,
   stdout: string,
   message: string,
 ): Error {
-  const code = listPrintedExits(stdout).find((one, i) => one !== exits[i] && one !== orExits[i]);
-  return unexpectedExit(code ?? null, message);
+  const errors = listPrintedExits(stdout)
+    .filter((code, i) => code !== exits[i] && code !== orExits[i])
+    .map((code) => unexpectedExit(code, message));
+  return errors.find((one) => !(one instanceof Inconclusive)) ?? errors[0] ?? new Error(message);
 }
 
 function findOutputMismatches(
