@@ -29,6 +29,16 @@ test('a fault at a site proves nothing unless a victim reached one', () => {
   );
 });
 
+test.each([
+  ['io-error', 'a file operation'],
+  ['no-space', 'an operation that needs a new disk block'],
+  ['short-write', 'an operation that needs a new disk block'],
+] as const)('a missed %s names the operations that can fail', (action, operation) => {
+  const message = describeMissing('site-reached', { action });
+  expect(message).toContain(`to reach ${operation}`);
+  expect(message).toContain('Linux AIO');
+});
+
 test.each(['unsynced-lost', 'disk-refused', 'disk-slowed'])(
   '%s is missing if the filter saw no write, or could not read a call',
   (name) => {

@@ -38,7 +38,7 @@ export const siteReached: EvidenceRequirement = {
 };
 
 function describeMissedSite(
-  { victims, value, shape }: InjectedFault,
+  { victims, value }: InjectedFault,
   seen: readonly StorageObservation[],
 ): string {
   const unobserved = seen.map(describeUnobservedNode);
@@ -48,9 +48,12 @@ function describeMissedSite(
   const expected = `expected ${victims.join(' or ')} to reach`;
   if (typeof site === 'string')
     return `${expected} the site "${site}", but it did not occur in time; the event storage in cluster.jsonl lists the sites that did`;
-  return shape === 'short-write' || shape === 'no-space'
-    ? `${expected} an operation that needs a new disk block, but none occurred in time; use a higher --rate`
-    : `${expected} a file operation, but none occurred in time; use a workload with more writes`;
+  const action = seen[0]?.action ?? 'kill';
+  if (ERROR_NAMES[action] === undefined)
+    return `${expected} a file operation, but none occurred in time; use a workload with more writes`;
+  const operation =
+    action === 'io-error' ? 'a file operation' : 'an operation that needs a new disk block';
+  return `${expected} ${operation}, but none occurred in time; use a higher --rate, and note that Gong cannot fail a write through Linux AIO`;
 }
 
 /** Returns undefined if the filter has seen the node write. A sanity check of the whole run decides which files are data. */
