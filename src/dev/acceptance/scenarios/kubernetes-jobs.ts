@@ -3,6 +3,7 @@ import path from 'node:path';
 import type { BenchJson } from '../../../experiments/bench/document.ts';
 import type { NightlyResult } from '../../../experiments/nightly/result.ts';
 import { ROOT } from '../gong.ts';
+import { requireNoErrors, unexpectedExit } from '../inconclusive.ts';
 import { deployEtcd } from '../one-node-kubernetes/etcd-stateful-set.ts';
 import {
   type OneNodeKubernetes,
@@ -104,7 +105,12 @@ async function runJob(
 kubectl get pod ${name}-merge --ignore-not-found --output 'jsonpath={..exitCode}'`);
   if (!output.endsWith('commands: exit 0\n') || exits !== '0 '.repeat(SHARDS) + '0') {
     const logs = await run(`kubectl logs ${pods} --prefix --tail 25 || true`);
-    throw new Error(`${file}: the shards and the merge exited with ${exits}\n${output}\n${logs}`);
+    const message = `${file}: the shards and the merge exited with ${exits}\n${output}\n${logs}`;
+    const codes = exits.split(' ').map(Number);
+    requireNoErrors(
+      codes.filter((code) => code !== 0).map((code) => unexpectedExit(code, message)),
+    );
+    throw new Error(message);
   }
   await run(`kubectl wait job/${name} --for condition=Complete --timeout 1m`);
   return run(`kubectl get persistentvolume --output 'jsonpath={.spec.hostPath.path}' \\

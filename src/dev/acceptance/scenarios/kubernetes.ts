@@ -5,6 +5,7 @@ import type { ReadModeResult } from '../../../experiments/stale/read-modes.ts';
 import type { RunJson } from '../../../report/json.ts';
 import { startMockApiServer } from '../../../targets/kubernetes/testing/mock-api-server.ts';
 import { createTempDirectory, gong, readJsonLines } from '../gong.ts';
+import { Inconclusive } from '../inconclusive.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { buildRunArgs, KUBERNETES_FAULTS, TRACK_RECORD_CASES } from '../track-record/cases.ts';
 
@@ -82,10 +83,8 @@ export const kubernetesWatch: Scenario = {
             `crossed the kill of their API server, ${failover} an election`,
         );
       }
-      must(
-        required.every((name) => totals[name] > 0),
-        `too few of ${JSON.stringify(totals)}`,
-      );
+      if (required.some((name) => totals[name] === 0))
+        throw new Inconclusive(`too few of ${JSON.stringify(totals)}`);
     }
     const leases = await run(
       `${common} --workload leader-election --seed 1`.split(' '),

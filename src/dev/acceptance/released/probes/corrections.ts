@@ -85,6 +85,12 @@ export const CORRECTIONS: readonly Correction[] = [
     changes: ['0 → 64', '1 → 64'],
   },
   {
+    changelog: '`--allow` fails only if every order of writes has a forbidden anomaly',
+    kits: ONLY_F3BC6C8,
+    probes: /^check list-append, edn, --allow /,
+    changes: ['1 → 0', '1 → 2'],
+  },
+  {
     changelog: "applies a model's `keyOf`",
     kits: ONLY_F3BC6C8,
     probes: /^checkHistory document, one object/,
