@@ -45,11 +45,14 @@ export const kubernetes: Scenario = {
 
 /**
  * The clusters, with the counts that must not be zero. Only the watch cache sends bookmarks. Without
- * it, compaction ends watches with 410 Gone, and few outlive the restart of their API server.
+ * it, compaction ends watches with 410 Gone. Among mixed faults, the kill of an API server is too
+ * rare to meet an informer reliably, so one cluster gets no other fault.
  */
 const WATCH_CLUSTERS = [
-  ['--set kubernetes.watchCache=true', ['restart', 'failover', 'bookmarks']],
+  ['kill:role=apiserver --nemesis-interval 2.5s', '--set kubernetes.watchCache=true', ['restart']],
+  [KUBERNETES_FAULTS, '--set kubernetes.watchCache=true', ['failover', 'bookmarks']],
   [
+    KUBERNETES_FAULTS,
     '--set kubernetes.watchCache=false --set kubernetes.compactionInterval=1s',
     ['failover', 'expired'],
   ],
@@ -66,8 +69,9 @@ export const kubernetesWatch: Scenario = {
     await using results = await createTempDirectory();
     await checkMockServers(context, results.path);
     if (!(await context.has('kubernetes'))) return;
-    const common = `run --target kubernetes --nemesis ${KUBERNETES_FAULTS} --duration 35s`;
-    for (const [flags, required] of WATCH_CLUSTERS) {
+    const common = 'run --target kubernetes --duration 35s';
+    for (const [faults, settings, required] of WATCH_CLUSTERS) {
+      const flags = `--nemesis ${faults} ${settings}`;
       const totals = { restart: 0, failover: 0, expired: 0, bookmarks: 0 };
       for (let seed = 1; seed <= (isShort ? 1 : 3); seed++) {
         const args = `${common} --workload informer ${flags} --seed ${seed}`.split(' ');
@@ -87,7 +91,7 @@ export const kubernetesWatch: Scenario = {
         throw new Inconclusive(`too few of ${JSON.stringify(totals)}`);
     }
     const leases = await run(
-      `${common} --workload leader-election --seed 1`.split(' '),
+      `${common} --nemesis ${KUBERNETES_FAULTS} --workload leader-election --seed 1`.split(' '),
       results.path,
       id,
       0,
