@@ -97,6 +97,8 @@ export const etcdMaintenance: Scenario = {
     }
     if (isShort) return;
 
+    // A hunt may find the published bugs of an earlier 3.5.
+    await run(0, 'target fetch etcd@3.5.30');
     const hunt = await run(0, 'hunt --target etcd@3.5.30 --nodes 3 --budget 3m --json');
     const { scenarios }: HuntResult = JSON.parse(hunt.stdout);
     const snapshot = scenarios?.find(({ name }) => name === 'follower-behind-snapshot');
