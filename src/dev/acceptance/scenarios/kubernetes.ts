@@ -170,10 +170,15 @@ function countInformersAcrossFaults({ directory, faults }: RunJson) {
   const count = (crosses: (own: typeof watches, fault: InjectedFault) => boolean): number =>
     informers.filter((own) => injected.some((fault) => crosses(own, fault))).length;
   return {
-    restart: count((own, { kind, victims, startedNs }) => {
-      const last = own.findLast(({ toNs }) => toNs < startedNs);
-      const isHit = kind === 'kill' && victims.some((node) => node === last?.node);
-      return isHit && own.some(({ fromNs }) => fromNs > startedNs);
+    restart: count((own, { kind, victims, startedNs, injectionNs = 0 }) => {
+      const isOnVictim = (node: unknown): boolean => victims.some((victim) => victim === node);
+      // An informer often moves to another API server before Gong has confirmed the kill.
+      const requestedNs = startedNs - injectionNs;
+      const last = own.findLast(({ toNs }) => toNs < requestedNs);
+      const isResumed = own.some(
+        ({ node, fromNs }) => fromNs > (isOnVictim(node) ? startedNs : requestedNs),
+      );
+      return kind === 'kill' && isOnVictim(last?.node) && isResumed;
     }),
     failover: count(
       (own, { startedNs, election }) =>
