@@ -45,6 +45,15 @@ test('a performance limit has no short form', async () => {
   await expect(selectNames('driver-speed', '--short')).rejects.toThrow('no short form');
 });
 
+test('every performance limit has the form that a release check selects', async () => {
+  const limits = await importPerformanceLimits();
+  expect(limits.some(({ isLengthy }) => isLengthy)).toBe(true);
+  for (const { name, isLengthy = false } of limits) {
+    const selection = await selectScenarios(isLengthy ? [name, '--short'] : [name]);
+    expect(selection).toMatchObject({ isShort: isLengthy, enforces: 'limits' });
+  }
+});
+
 test('the shards contain each scenario once', async () => {
   const shards = await Promise.all([1, 2, 3].map((i) => selectNames('--shard', `${i}/3`)));
   expect(shards.flat().toSorted()).toEqual((await selectNames()).toSorted());

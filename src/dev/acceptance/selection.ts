@@ -50,7 +50,10 @@ export async function selectScenarios(args: readonly string[]): Promise<Scenario
   });
   const hasLimit = chosen.some((one) => limits.includes(one));
   const enforces = measure ?? (hasLimit ? 'limits' : undefined);
-  must(!values.short || enforces === undefined, 'a benchmark has no short form; remove --short');
+  // A lengthy performance limit has a short form for the release check.
+  const hasShortForm =
+    enforces === undefined || chosen.every((one) => limits.includes(one) && one.isLengthy === true);
+  must(!values.short || hasShortForm, 'a benchmark has no short form; remove --short');
   const first = chosen.filter(({ startsFirst }) => startsFirst === true);
   const [shard = 0, shards = 0] = values.shard.split('/').map(Number);
   const share = [...new Set([...first, ...chosen])].filter((_, i) => i % shards === shard - 1);
