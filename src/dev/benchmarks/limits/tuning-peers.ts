@@ -7,6 +7,7 @@ import { defined } from '../../../lib/assert.ts';
 import { TARGETS } from '../../../targets/index.ts';
 import { requireProgram } from '../../../targets/install/find.ts';
 import { createTempDirectory, gong } from '../../acceptance/gong.ts';
+import { Inconclusive } from '../../acceptance/inconclusive.ts';
 import { must, type Scenario, type ScenarioContext } from '../../acceptance/scenario.ts';
 import { createJsonCaller } from '../../acceptance/tuning.ts';
 import { DevCluster } from '../../nodes.ts';
@@ -77,6 +78,7 @@ async function compareWithPeer({ id, log }: ScenarioContext, tuning: Tuning): Pr
   log(
     `Gong ${primary.ratio?.toFixed(2)}; ${peer} ${median(ratios).toFixed(2)}, the median of ${ratios.map((one) => one.toFixed(2)).join(', ')}`,
   );
+  if (primary.answer === 'cannot tell') throw new Inconclusive(sentence);
   must(
     median(ratios) > 0 && primary.answer === (median(ratios) > 1 ? 'better' : 'worse'),
     'the directions differ',
