@@ -163,7 +163,8 @@ export const compareEtcd: Scenario = {
       other: 'etcd.containerVersion=3.5',
       metric: 'p50',
     };
-    const flags = '--target etcd --cluster docker --max-time';
+    // At the default rate, six nodes can saturate two cores, and queueing then dominates the latency.
+    const flags = '--target etcd --cluster docker --rate 100/s --max-time';
     // The first comparison builds the images.
     await compare(pair, `${flags} 1ms`, context);
     const found = await compare(pair, `${flags} 270s`, context);
