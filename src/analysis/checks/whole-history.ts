@@ -100,13 +100,14 @@ export async function judgeHistoryFiles(
   };
   const merged = await unlessAborted(read(), request.signal);
   if (merged === undefined) throw new ReadAbortedError('interrupted');
-  const order = (slackNs: number): LoadedHistory => logs.guard(() => merged.orderByTime(slackNs));
+  const order = (slackNs: number): Promise<LoadedHistory> =>
+    logs.guard(() => merged.orderByTime(slackNs));
   const judge = (one: LoadedHistory): Promise<JudgeVerdict> =>
     judgeHistory(check, one, { name, waitNs, annotations: collector.finish(one) }, allowance);
-  const history = order(0);
+  const history = await order(0);
   let verdict = await judge(history);
   if (verdict.valid === false && clockErrorNs > 0) {
-    verdict = await judge(order(clockErrorNs));
+    verdict = await judge(await order(clockErrorNs));
     if (verdict.valid === true)
       verdict = { ...verdict, ...makeSingleKeyVerdict({ ...verdict, valid: 'unknown' }, 'clocks') };
   }

@@ -70,7 +70,7 @@ export interface ReadHistoryOptions {
   readonly source?: ByteSource | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Wraps the synchronous work after the last chunk, for example to make it interruptible. */
-  readonly guard?: (<T>(work: () => T) => T) | undefined;
+  readonly guard?: (<T>(work: () => T) => T | Promise<T>) | undefined;
   /** Called whenever the reading of a file starts. */
   readonly createObserver?: ((path: string, format: FormatName) => EntryObserver) | undefined;
   /** Called after each chunk with the bytes read so far and the total size, if known. */
@@ -114,7 +114,7 @@ export async function readHistory(
       onRead?.({ position: source.position, size: source.size });
     }
     isWhole = chunk.length === 0;
-    result = guard(() => reader.finish(isWhole));
+    result = await guard(() => reader.finish(isWhole));
   } catch (cause) {
     throw toReadError(path, cause) ?? cause;
   }
@@ -125,7 +125,7 @@ export async function readHistory(
     reading.writeResults === 'previous' ? withWritesAsSwaps(path, history) : history.columns;
   const read = { ...history, columns, isTorn: torn && isWhole, isWhole };
   if (reading.values !== 'text') return read;
-  return { ...read, columns: guard(() => withPlainTexts(read.columns)) };
+  return { ...read, columns: await guard(() => withPlainTexts(read.columns)) };
 }
 
 /** A history with the read options that reproduce the same operations. */

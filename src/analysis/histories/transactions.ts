@@ -71,7 +71,7 @@ export async function convertToTransactions(
   guard: ReadHistoryOptions['guard'] = (work) => work(),
 ): Promise<TransactionReadResult | ConversionError> {
   const { convertColumns } = await import('../../../checker/internal.ts');
-  const history = guard(() => convertColumns(read));
+  const history = await guard(() => convertColumns(read));
   const { isTorn, isWhole, remarks, fields } = read;
   return 'message' in history ? history : { history, isTorn, isWhole, remarks, fields };
 }

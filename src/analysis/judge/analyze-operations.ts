@@ -21,7 +21,7 @@ export async function analyzeOperations(
   const { interpretation, reading, violationNote } = loaded;
   const { engine, isVerified, explainNs, onProgress, clockErrorNs = 0 } = request;
   const { memoryBytesMax, signal, now, readNs } = allowance;
-  const guard = <T>(work: () => T): T => runInterruptibly(work, allowance);
+  const guard = <T>(work: () => T): Promise<T> => runInterruptibly(work, allowance);
   const judge = async (
     modelled: HistoryWithModel,
     isHinting: boolean,
@@ -43,7 +43,7 @@ export async function analyzeOperations(
       ...exact,
       remarks: [...exact.remarks, ...(await suggestEventualModel(loaded.modelled))],
     };
-  const withClockError = await judge(loaded.withClockError(clockErrorNs), false);
+  const withClockError = await judge(await loaded.withClockError(clockErrorNs), false);
   if (withClockError.verdict.valid !== true) return withClockError;
   const note =
     'with synchronized clocks the history would not be linearizable: ' +

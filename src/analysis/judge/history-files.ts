@@ -48,7 +48,7 @@ export class HistoryFiles implements AsyncDisposable {
   }
 
   /** Runs synchronous work and aborts it if the budget is exhausted. */
-  readonly guard = <T>(work: () => T): T => {
+  readonly guard = async <T>(work: () => T): Promise<T> => {
     const [first, second] = this.#inputs;
     const isBrief = first?.isSmall === true && second === undefined && !this.#hasCustomModel;
     if (!isBrief) return runInterruptibly(work, this.#allowance);

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { createContext, Script } from 'node:vm';
 import { isMainThread } from 'node:worker_threads';
 import { MILLISECOND } from '../../lib/duration.ts';
@@ -14,7 +15,11 @@ let runner: { readonly script: Script; readonly context: { work?: () => unknown 
  *
  * @param work - must leave no shared state inconsistent if it is aborted
  */
-export function runInterruptibly<T>(work: () => T, allowance: AnalysisBudget): T {
+export async function runInterruptibly<T>(work: () => T, allowance: AnalysisBudget): Promise<T> {
+  // `breakOnSigint` discards a signal that has arrived but is not delivered yet. The event loop
+  // delivers signals in its poll phase, which always runs between two consecutive immediates.
+  await setImmediate();
+  await setImmediate();
   allowance.throwIfExhausted();
   runner ??= { script: new Script('work()'), context: createContext({}) };
   const { script, context } = runner;

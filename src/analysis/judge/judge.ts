@@ -129,7 +129,8 @@ async function judgeHistory(
   const prepare = (): HistoryWithSetupOperations =>
     applyInitialStates(grouped, model, firstStates, memoryBytesMax);
   const isSlow = firstStates !== undefined && columns.size > INTERRUPTIBLE_SETUP_OPS_MIN;
-  const initialized = isSlow && options.guard !== undefined ? options.guard(prepare) : prepare();
+  const initialized =
+    isSlow && options.guard !== undefined ? await options.guard(prepare) : prepare();
   const proved = await decideAllKeys(initialized.parts, model, {
     ...options,
     now,

@@ -15,7 +15,7 @@ export interface LoadedOperations {
   /** An assumption of the reader that may have caused a violation. */
   readonly violationNote?: string;
   /** Returns the history with each operation widened by a clock error of `slackNs`. */
-  withClockError(slackNs: number): HistoryWithModel;
+  withClockError(slackNs: number): Promise<HistoryWithModel>;
 }
 
 /** Returns the reader options. The shape is not inferred for a custom model or a Gong run. */
@@ -47,11 +47,11 @@ export async function loadOperationsForModel(
       ? asNamed
       : await logs.read({ ...reading, mapping: { ...reading.mapping, functions } });
   if (merged.shape?.hasCompletionsOnly === true) throw noRealTimeError(name, 'linearizability');
-  const withClockError = (slackNs: number): HistoryWithModel =>
+  const withClockError = (slackNs: number): Promise<HistoryWithModel> =>
     logs.guard(() =>
       bindModel(name, merged.orderByTime(slackNs), { ...choice, firstStates: reading.firstStates }),
     );
-  const modelled = withClockError(0);
+  const modelled = await withClockError(0);
   const interpretation = {
     type: 'linearizability',
     model: modelled.model.name,

@@ -55,8 +55,8 @@ export async function loadTransactions(
     ...((await logs.treatsNilReadAsUnknown(reading)) && { nil: 'absent' }),
     ...(isRequired && { isTransactional: true }),
   });
-  const convert = (merged: MergedHistory, slackNs: number) => {
-    const ordered = guard(() => merged.orderByTime(slackNs));
+  const convert = async (merged: MergedHistory, slackNs: number) => {
+    const ordered = await guard(() => merged.orderByTime(slackNs));
     return convertToTransactions(ordered, guard);
   };
   let hasEventKeys = false;
@@ -79,7 +79,7 @@ export async function loadTransactions(
     const hasModelFlag = engine !== undefined || reading.nil === 'unknown';
     if (
       hasModelFlag ||
-      guard(() => needsMultiRegisterModel(name, history, reading, hasEventKeys))
+      (await guard(() => needsMultiRegisterModel(name, history, reading, hasEventKeys)))
     ) {
       // The notation decides the meaning of nil, whichever checker the values select.
       const settings =
