@@ -39,6 +39,8 @@ async function startEtcd(scheme: 'http' | 'https', flags: readonly string[] = []
     `--listen-peer-urls=${peerUrl}`,
     `--initial-advertise-peer-urls=${peerUrl}`,
     `--initial-cluster=default=${peerUrl}`,
+    // At the default cost, a login on a busy machine can exceed the timeout of a probe.
+    '--bcrypt-cost=4',
     ...flags,
   ];
   const start = () => spawn('etcd', args, { stdio: 'ignore' });
