@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { awaitParts, runConcurrently } from './concurrency.ts';
 import { startProcess } from './gong.ts';
-import { Inconclusive } from './inconclusive.ts';
+import { Inconclusive, requireEchoedExit } from './inconclusive.ts';
 
 test.each([
   ['Inconclusive', ['exit 2', 'exit 5', 'exit 75']],
@@ -12,6 +12,16 @@ test.each([
     const { ended } = startProcess(['-c', script], { id: 'exits', command: 'sh', exit: 99 });
     await expect(ended).rejects.toMatchObject({ name });
   }
+});
+
+test.each([
+  ['Inconclusive', 'exit 5 (proved nothing)   seed 1\nexit 5\n'],
+  ['Inconclusive', 'exit 75\nGONG-E510\n'],
+  ['Error', 'exit 0\n'],
+  ['Error', 'exit 1 (violation)   seed 1\n'],
+])('a script that must echo exit 1 throws %s after %j', (name, output) => {
+  expect(() => requireEchoedExit(output, 1)).toThrow(expect.objectContaining({ name }));
+  expect(() => requireEchoedExit(`exit 1\n${output}`, 1)).not.toThrow();
 });
 
 test.each([new Error('second'), new Inconclusive('second')])(

@@ -26,6 +26,12 @@ export function requireExit(
   if (![expected].flat().some((one) => one === code)) throw unexpectedExit(code, message);
 }
 
+/** Like `requireExit`, for the output of a script that runs `echo "exit $?"` after a command. */
+export function requireEchoedExit(output: string, expected: number): void {
+  const code = /^exit (\d+)$/m.exec(output)?.[1];
+  requireExit(code === undefined ? null : Number(code), expected, output);
+}
+
 /** Throws the errors of several parts as one, which is inconclusive only if all of them are. */
 export function requireNoErrors(errors: readonly unknown[]): void {
   if (errors.length === 0) return;

@@ -1,6 +1,6 @@
 /** The checks that every way to a running cluster must pass. */
 import { requireInjectedFaults } from '../own-stores.ts';
-import { requireExit } from '../inconclusive.ts';
+import { requireEchoedExit, requireExit } from '../inconclusive.ts';
 import { must, type ScenarioContext } from '../scenario.ts';
 
 /** A three-member etcd that Gong has not started. */
@@ -97,7 +97,7 @@ export async function requireDelayOrRefusal(
   const plan = '--nemesis slow --nemesis-interval 5s --duration 9s';
   const output = await etcd.run(`gong ${await formatRun(etcd, plan)} 2>&1; echo "exit $?"`);
   const isRefused = /sch_netem[^]*exit 64\n$/.test(output);
-  must(isRefused || output.endsWith('exit 0\n'), output);
+  if (!isRefused) requireEchoedExit(output, 0);
   must((await etcd.readNetworks()) === before, 'the run changed the network of a node');
   context.log(isRefused ? 'slow: refused, because this kernel lacks netem' : 'slow: passed');
 }

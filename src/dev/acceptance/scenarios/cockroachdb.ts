@@ -4,7 +4,7 @@ import type { HuntResult } from '../../../experiments/hunt/result.ts';
 import type { ReadModeResult } from '../../../experiments/stale/read-modes.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { createTempDirectory, gong, ROOT } from '../gong.ts';
-import { Inconclusive } from '../inconclusive.ts';
+import { Inconclusive, requireNoErrors } from '../inconclusive.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { TRACK_RECORD_CASES, type TrackRecordCase } from '../track-record/cases.ts';
 import { runTrials } from '../track-record/trials.ts';
@@ -36,8 +36,7 @@ export const cockroachdb: Scenario = {
       ? [SHORT_FORM_CASE]
       : TRACK_RECORD_CASES.filter(({ target }) => target === 'cockroachdb');
     const trials = await runTrials(cases, { id, isShort, resultsDir: `${ROOT}/results`, log });
-    const unexpected = trials.filter(({ mismatch }) => mismatch !== undefined);
-    must(unexpected.length === 0, 'a run ended differently than expected');
+    requireNoErrors(trials.flatMap(({ mismatch }) => mismatch ?? []));
   },
 };
 

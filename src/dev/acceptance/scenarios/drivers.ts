@@ -40,7 +40,7 @@ export const drivers: Scenario = {
         );
       };
       const strong = await run(
-        isShort ? '--duration 1s --concurrency 3' : '--duration 20s --nemesis partition,kill',
+        isShort ? '--duration 3s --concurrency 3' : '--duration 20s --nemesis partition,kill',
         0,
       );
       log(`${name}: ${strong.verdict.completed} operations on ${target} are linearizable`);

@@ -4,6 +4,7 @@ import { measureProcess, median, writeGeneratedHistory } from '../../benchmarks/
 import { parseCheckJsonLine } from '../../testing/check-line-schema.ts';
 import { HISTORY_CORPUS_DIR } from '../../testing/needs.ts';
 import { GONG_PROGRAM, gong, startProcess, createTempDirectory } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
 import { createTaggedEnv } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
@@ -219,7 +220,7 @@ async function checkLargeInputs({ id, log, limit }: ScenarioContext): Promise<vo
     600_000,
     createTaggedEnv(id),
   );
-  must(run.code === 0, `exit ${run.code}`);
+  requireExit(run.code, 0, `exit ${run.code}`);
   must(run.mebibytes < MEMORY_MEBIBYTES_MAX, `${run.mebibytes} MiB`);
   log(
     `${(size / 1e9).toFixed(2)} GB of JSON lines: judged in ${run.seconds.toFixed(0)} s and ` +

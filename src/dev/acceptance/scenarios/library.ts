@@ -189,7 +189,7 @@ async function checkCustomFault(shell: Shell, home: string): Promise<void> {
   const page = await readFile(path.join(home, 'booking', found.directory, 'report.html'), 'utf8');
   must(page.includes('./step-down.ts:custom'), 'the page lacks the fault');
   const checked = await shell('booking', `${GONG} check ${found.directory} --workload ./seats.ts`);
-  must(checked.exit === 1, checked.output);
+  requireExit(checked.exit, 1, checked.output);
   const fixed = await shell('booking', `${run} --schedule ${found.directory} --set takeover=merge`);
   const { exit, faults }: RunJson = JSON.parse(findResultLine(fixed.output));
   requireExit(exit, 0, fixed.output);

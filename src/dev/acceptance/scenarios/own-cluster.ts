@@ -2,6 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { readCodeBlocks, readNamedCodeBlock } from '../../testing/manual.ts';
 import { createTempDirectory, runShellScript } from '../gong.ts';
+import { requireEchoedExit } from '../inconclusive.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { installTarball } from '../tarball.ts';
 
@@ -23,7 +24,7 @@ export const ownCluster: Scenario = {
       id,
     );
     must(/^store rw-register partition$/m.test(stdout), `the suite has no partitions:\n${stdout}`);
-    must(stdout.endsWith('exit 1\n'), stdout);
+    requireEchoedExit(stdout, 1);
     log(`${/^FOUND.*/m.exec(stdout)?.[0]}, ${seconds.toFixed(0)} s in all`);
   },
 };

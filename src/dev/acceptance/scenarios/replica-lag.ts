@@ -20,6 +20,7 @@ import {
 } from '../../testing/replicated-servers.ts';
 import { execute, launch } from '../../testing/secured-servers.ts';
 import { createTempDirectory, GONG_PROGRAM, startProcess } from '../gong.ts';
+import { requireExit } from '../inconclusive.ts';
 import { STORES_DIR } from '../own-stores.ts';
 import { waitUntil } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
@@ -210,16 +211,16 @@ export const probeUses: Scenario = {
       operationTimeout: '20s',
       threshold: ['visibility(p50) < 200ms'],
     };
+    const lines: string[] = [];
     const result = await stale({
       target,
       set: ['lagMs=5000'],
       resultsDir: path.join(servers.directory, 'results'),
+      onEvent: ({ line }) => lines.push(line),
       ...options,
     });
-    must(
-      result.exit === 3 && result.visibility.length === 2,
-      `the library gave exit code ${result.exit}`,
-    );
+    requireExit(result.exit, 3, `the library gave exit code ${result.exit}\n${lines.join('\n')}`);
+    must(result.visibility.length === 2, 'the library did not measure both nodes');
     const targets = [{ target, settings: [{ lagMs: '5000' }] }];
     const nightly = { targets, workloads: ['visibility'], nemeses: ['none'], options };
     await writeFile(

@@ -3,6 +3,7 @@ import path from 'node:path';
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
 import type { RunJson } from '../../../report/json.ts';
 import { createTempDirectory, type ProcessResult, ROOT, startProcess } from '../gong.ts';
+import { Inconclusive } from '../inconclusive.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario, selectTargets } from '../scenario.ts';
 import { installTarball } from '../tarball.ts';
@@ -115,10 +116,8 @@ export const serviceHunts: Scenario = {
       if (bug === 'none') {
         const { stdout } = await run(`hunt ${SHOP} --budget ${isShort ? 1 : 15}m --json`, 0);
         const { trials, trialLog }: HuntResult = JSON.parse(stdout);
-        must(
-          trialLog.every(({ exit }) => exit !== 2),
-          'a check was undecided',
-        );
+        if (trialLog.some(({ exit }) => exit === 2))
+          throw new Inconclusive('a check was undecided');
         log(`correct: ${trials.passed} trials passed, ${trials.inconclusive} inconclusive`);
         continue;
       }

@@ -1,4 +1,5 @@
 import { shellQuote } from '../../../lib/text.ts';
+import { requireEchoedExit } from '../inconclusive.ts';
 import { waitUntil } from '../processes.ts';
 import {
   formatHealthScript,
@@ -208,7 +209,8 @@ until grep -qs 'stage run' results/latest/run.log; do
 done`);
   await host.run(`pid=$(systemctl show --value -p MainPID ${QUOTED_STORE}); ${command}`);
   const output = await etcd.run('wait $gong_pid; echo "exit $?"; cat background');
-  must(output.startsWith(`exit ${exit}\n`) && how.test(output), `${command}: ${output}`);
+  requireEchoedExit(output, exit);
+  must(how.test(output), `${command}: ${output}`);
   await repair();
   log(`${command}: exit ${exit}`);
 }
