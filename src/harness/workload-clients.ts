@@ -174,7 +174,7 @@ export class WorkloadClients {
         : undefined;
     this.#observers = [
       { record: context.record },
-      { record: (one) => this.#setup?.record(one, this.#isUnderFault(one.completedNs)) },
+      { record: (one) => this.#setup?.record(one, this.#phases.intervals.length > 0) },
       { record: (one, isMutation) => this.#measureOperation(one, isMutation) },
       this.#operationGates,
       contention,

@@ -50,13 +50,13 @@ export class FirstOperationsCheck {
     this.#inspected = inspected;
   }
 
-  /** @param isUnderFault - whether a fault may have caused an error */
-  record({ invocation: { f }, completion }: FinishedOperation, isUnderFault: boolean): void {
+  /** @param followsFault - whether a fault has started; the recovery from it may take any time */
+  record({ invocation: { f }, completion }: FinishedOperation, followsFault: boolean): void {
     if (this.#isOver) return;
     if (completion.type === 'ok') {
       this.#plausible.add(f);
       this.#hasWritten ||= this.#options.workload.mutations.includes(f);
-    } else if (!isUnderFault) {
+    } else if (!followsFault) {
       const { error } = completion;
       const [, fix] = LASTING_ERRORS.find(([pattern]) => pattern.test(error)) ?? [];
       const count = (this.#errors.get(f)?.count ?? 0) + 1;

@@ -120,6 +120,14 @@ describe('an evident mistake ends a run within seconds', () => {
       { target: failingWrites({ type: 'info', error: 'status 405' }) },
       /every write operation fails/,
     ],
+    [
+      'a request that is rejected before the first fault',
+      {
+        target: failingWrites({ type: 'info', error: 'status 405' }),
+        plan: [{ ...PARTITION, atNs: 2 * SECOND }],
+      },
+      /every write operation fails/,
+    ],
     ['unused links', { traffic: () => ({ connections: 0 }), plan: [PARTITION] }, /bypass/],
   ])('%s', async (_, setup, what) => {
     const { error, seconds } = await run(setup);
@@ -149,6 +157,14 @@ describe('a run continues', () => {
   ])('%s', async (_, setup) => {
     expect((await run(setup)).error).toBeUndefined();
   });
+});
+
+test('errors of a store that recovers slowly from a fault are no mistake', async () => {
+  const refused: Completion = { type: 'fail', error: 'connect ECONNREFUSED 127.0.0.1:7001' };
+  const plan = [{ ...PARTITION, atNs: 0, durationNs: SECOND / 10 }];
+  const { error, faults } = await run({ target: failingWrites(refused, 6), plan });
+  expect(error).toBeUndefined();
+  expect(faults).toHaveLength(1);
 });
 
 test.each([
