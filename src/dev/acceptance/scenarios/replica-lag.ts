@@ -5,7 +5,7 @@ import type { NodeVisibility } from '../../../analysis/staleness/report.ts';
 import type { BenchJson } from '../../../experiments/bench/document.ts';
 import type { StalenessJson } from '../../../experiments/stale/publish.ts';
 import { defined } from '../../../lib/assert.ts';
-import { formatDuration, MILLISECOND } from '../../../lib/duration.ts';
+import { formatDuration, MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { splitArgs } from '../../../lib/text.ts';
 import { stale } from '../../../library/index.ts';
 import type { RunJson } from '../../../report/json.ts';
@@ -20,12 +20,14 @@ import {
 } from '../../testing/replicated-servers.ts';
 import { execute, launch } from '../../testing/secured-servers.ts';
 import { createTempDirectory, GONG_PROGRAM, startProcess } from '../gong.ts';
-import { requireExit } from '../inconclusive.ts';
+import { Inconclusive, requireExit } from '../inconclusive.ts';
 import { STORES_DIR } from '../own-stores.ts';
 import { waitUntil } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const PATIENT = '--operation-timeout 20s --no-html';
+/** A lag counts from the acknowledgment of a write, which a busy machine can delay this long. */
+const ACKNOWLEDGMENT_DELAY_NS_MAX = SECOND;
 
 async function createProject(
   stack: AsyncDisposableStack,
@@ -45,13 +47,17 @@ async function createProject(
     call,
     probe: (store: string, flags?: string, exit?: number) => call(probeLine(store, flags), exit),
 
-    /** A busy machine adds to the lag, so only the benchmark enforces the accuracy. */
+    /** A busy machine distorts the lag, so only the benchmark enforces the accuracy. */
     requireLag: (subject: string, measured: NodeVisibility | undefined, lagMs: number): void => {
       const { p50Ns, resolutionNs } = defined(measured, `${subject} was not measured`);
       const [medianNs, lagNs] = [p50Ns ?? Infinity, lagMs * MILLISECOND];
       const text = `${subject}, lag ${lagMs} ms: median ${formatDuration(medianNs)}, resolution ${formatDuration(resolutionNs ?? 0)}`;
       log(text);
-      must(medianNs > lagNs / 3 && (isShort || medianNs < Infinity), text);
+      must(
+        lagNs - medianNs < ACKNOWLEDGMENT_DELAY_NS_MAX && (isShort || medianNs < Infinity),
+        text,
+      );
+      if (medianNs <= lagNs / 3) throw new Inconclusive(text);
       limit(`${subject}: error in milliseconds`, Math.abs(medianNs - lagNs) / MILLISECOND, {
         max: (lagNs / 10 + (resolutionNs ?? 0)) / MILLISECOND,
       });

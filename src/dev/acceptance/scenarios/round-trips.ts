@@ -5,6 +5,7 @@ import { formatDuration, MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { RunJson } from '../../../report/json.ts';
 import type { ClusterEvent } from '../../../results/cluster-log.ts';
 import { createTempDirectory, gong, readJsonLines } from '../gong.ts';
+import { Inconclusive } from '../inconclusive.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { median } from '../../benchmarks/checker/measure.ts';
 
@@ -77,7 +78,10 @@ async function checkWriteLatency(
     log(
       `${phase}: median ${medianMs.toFixed(1)} ms of ${own.length} writes at ${leader}, round trip ${expectedMs} ms`,
     );
-    must(Math.abs(medianMs - expectedMs) <= 0.2 * expectedMs + 5, `wrong latency ${phase}`);
+    const toleranceMs = 0.2 * expectedMs + 5;
+    must(medianMs >= expectedMs - toleranceMs, `the latency is too low ${phase}`);
+    if (medianMs > expectedMs + toleranceMs)
+      throw new Inconclusive(`the latency is too high ${phase}`);
   }
 }
 
