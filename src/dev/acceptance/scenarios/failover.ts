@@ -11,14 +11,21 @@ import { must, type Scenario } from '../scenario.ts';
 
 const CASES_DIR = path.join(USER_HISTORIES_DIR, '..');
 /**
- * The mock makes the first probed address its leader. Gong's strict probes of a starting node also
- * go to the peer port, so they must not reach the mock.
+ * The mock makes the first probed address its leader. Gong also probes the peer port of a node that
+ * starts slowly, so only the probes of a client port may reach the mock.
  */
 const SLOW_TAKEOVER_TARGET = `
 import { target as mock } from ${JSON.stringify(`${CASES_DIR}/new-stores/slow-takeover.mjs`)};
+const clientPorts = new Set();
 export const target = {
   ...mock,
-  probe: async (url, ns, isStrict) => (isStrict ? undefined : mock.probe(url, ns)),
+  launch(node) {
+    clientPorts.add(node.clientPort);
+    return mock.launch(node);
+  },
+  async probe(url, ns) {
+    return clientPorts.has(Number(new URL(url).port)) ? mock.probe(url, ns) : undefined;
+  },
 };
 `;
 const TAKEOVER_FLAGS = '--duration 9s --rate 100/s --nemesis partition:leader';
