@@ -46,7 +46,7 @@ async function runEngineStore(
       '--schedule',
       file,
       ...Object.entries(settings).flatMap(([name, value]) => ['--set', `${name}=${value}`]),
-      ...`--duration ${3 + faults.length / 2}s --rate 100/s --key-ops 20 --stop-on-violation --no-html --json`.split(
+      ...`--duration ${5 + faults.length / 2}s --rate 100/s --key-ops 20 --stop-on-violation --no-html --json`.split(
         ' ',
       ),
     ],
