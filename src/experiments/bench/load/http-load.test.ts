@@ -159,7 +159,8 @@ test('a response after a closed connection is timed from its own request', async
 test('requests in flight at the end of a load are awaited and counted', async () => {
   const ended = Promise.withResolvers<void>();
   const url = await serve((_, response) => void ended.promise.then(() => response.end()));
-  const end = (): void => ended.resolve();
+  // The timer that calls `end` can fire 1 ms before the clock reaches the end of the interval.
+  const end = (): Promise<void> => sleep(10).then(ended.resolve);
   const seen = await generateHttpLoad({ ...TIME, end, urls: [url], connections: 3, nextRequest });
   expect(seen).toMatchObject({ completed: 0, counts: { started: 3, succeeded: 3 } });
   expect(seen.latency.summary().minNs).toBeGreaterThan(0.9 * TIME.measuredMs * 1e6);
