@@ -6,7 +6,7 @@ import { formatDuration } from '../lib/duration.ts';
 import { type ListedRun, listRuns } from '../report/index.ts';
 import { markVacuousVerdictUnknown } from '../results/nothing-proved.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { parseIntegerFlag } from '../experiments/run/flag-values.ts';
+import { parseIntegerFlag } from '../plan/flags/flag-values.ts';
 import { formatForTerminal, type OutputStream } from '../report/text/terminal.ts';
 import { formatTable } from '../report/text/table.ts';
 import { formatListedExit } from '../report/list.ts';

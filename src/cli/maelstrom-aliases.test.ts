@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { translateMaelstromFlags } from './maelstrom-aliases.ts';
 import { parseStoredArgs, optionsToArgs } from '../lib/options/command-line.ts';
-import { addImpliedOptions } from '../experiments/run/implied-options.ts';
+import { addImpliedOptions } from '../plan/implied-options.ts';
 
 async function translate(line: string): Promise<string> {
   const { words, options } = parseStoredArgs(

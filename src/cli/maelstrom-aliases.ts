@@ -4,7 +4,7 @@ import { usageError } from '../lib/failure-message.ts';
 import { flagOfOption, parseStoredArgs } from '../lib/options/command-line.ts';
 import { OPTION_NAMES, OPTION_SPECS } from '../lib/options/values.ts';
 import { errorMessage, shellQuote } from '../lib/text.ts';
-import { withUnit } from '../experiments/run/flag-values.ts';
+import { withUnit } from '../plan/flags/flag-values.ts';
 
 const NUMBER_PATTERN = /^\d+(?:\.\d+)?$/;
 const COMMANDS_WITH_ALIASES = ['run', 'test', 'hunt', 'compare', 'sweep'];
@@ -140,7 +140,7 @@ function translateNodesFile(file: string, { args }: AliasContext): readonly stri
 
 /** Returns the workload of `--bin`; undefined if the arguments name no such workload. */
 async function findWorkload(args: readonly string[]) {
-  const { findMaelstromWorkload } = await import('../experiments/run/maelstrom-flags.ts');
+  const { findMaelstromWorkload } = await import('../plan/flags/maelstrom-flags.ts');
   const { workload, bin } = parseStoredArgs(
     args.map((arg) => (arg === '-w' ? '--workload' : arg)),
   ).options;

@@ -1,5 +1,5 @@
 import { nemeses } from '../../nemesis/index.ts';
-import { withUnit } from '../experiments/run/flag-values.ts';
+import { withUnit } from '../plan/flags/flag-values.ts';
 import { findLongestIntervalNs } from '../harness/faults/plan.ts';
 import { formatDuration, MILLISECOND, parseDuration, SECOND } from '../lib/duration.ts';
 import { usageError } from '../lib/failure-message.ts';

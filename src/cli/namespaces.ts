@@ -1,5 +1,5 @@
-import { findStartedKind } from '../experiments/run/cluster-kinds/index.ts';
-import { requireSupportedPlatform } from '../experiments/run/platform.ts';
+import { findStartedKind } from '../plan/cluster-kinds/index.ts';
+import { requireSupportedPlatform } from '../plan/platform.ts';
 import { hasCaller } from './output.ts';
 import { forwardSignals } from './signals.ts';
 import { type GivenOptions, DEFAULT_RUN_FLAGS } from '../lib/options/values.ts';
@@ -21,8 +21,8 @@ export async function enterNamespaces(
   if (flags.dryRun === true || namespaces === undefined || namespaces.isInside()) return;
   requireSupportedPlatform(flags);
   if (isSingleRun && flags.from !== undefined) {
-    const { listWorkloadNames, readRunConfig } = await import('../experiments/run/options.ts');
-    const { readWorkloadList } = await import('../experiments/run/mixed-config.ts');
+    const { listWorkloadNames, readRunConfig } = await import('../plan/run-config.ts');
+    const { readWorkloadList } = await import('../plan/mixed-config.ts');
     const { prepareVersions } = await import('../experiments/run/start-cluster.ts');
     const print = (text: string): void => void process.stderr.write(text);
     // The programs depend on no workload, so the first of a list suffices.

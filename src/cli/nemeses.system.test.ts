@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { nemeses } from '../../nemesis/index.ts';
-import { CLUSTER_KINDS } from '../experiments/run/cluster-kinds/index.ts';
+import { CLUSTER_KINDS } from '../plan/cluster-kinds/index.ts';
 import {
   describeNemeses,
   formatFaultVariants,

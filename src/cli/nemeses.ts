@@ -2,10 +2,10 @@ import type { Capability } from '../contracts/cluster.ts';
 import type { Nemesis, NemesisShape } from '../contracts/nemesis.ts';
 import { nemeses } from '../../nemesis/index.ts';
 import { formatTable } from '../report/text/table.ts';
-import { CLUSTER_KINDS } from '../experiments/run/cluster-kinds/index.ts';
-import type { ClusterKindSummary } from '../experiments/run/cluster-kinds/kind.ts';
+import { CLUSTER_KINDS } from '../plan/cluster-kinds/index.ts';
+import type { ClusterKindSummary } from '../plan/cluster-kinds/kind.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { requireOneOf } from '../experiments/run/flag-values.ts';
+import { requireOneOf } from '../plan/flags/flag-values.ts';
 import type { JsonFlag } from './run-args.ts';
 import { printJson } from './output.ts';
 

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { addImpliedOptions, addMaelstromDefaults } from '../experiments/run/implied-options.ts';
+import { addImpliedOptions, addMaelstromDefaults } from '../plan/implied-options.ts';
 import type { RunHooks } from '../experiments/run/record.ts';
 import { performRun } from '../experiments/run/run.ts';
 import { repeatUntilFailure } from '../experiments/run/until-failure.ts';
@@ -8,7 +8,7 @@ import { executeExperiment } from './execute.ts';
 import { enterNamespaces } from './namespaces.ts';
 import type { RunSubstitutes } from './run-args.ts';
 import type { GivenOptions } from '../lib/options/values.ts';
-import { addReplayOptions } from '../experiments/run/replay-file.ts';
+import { addReplayOptions } from '../plan/replay-file.ts';
 
 /** Implements `gong run`. */
 export async function runRunCommand(

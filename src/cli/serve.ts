@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { serveRuns } from '../experiments/browse/server.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { usageError } from '../lib/failure-message.ts';
-import { parseIntegerFlag } from '../experiments/run/flag-values.ts';
+import { parseIntegerFlag } from '../plan/flags/flag-values.ts';
 import { installShutdownHandlers } from './signals.ts';
 
 export interface ServeFlags {

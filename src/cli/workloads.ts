@@ -2,7 +2,7 @@ import { maelstromWorkloads, namedWorkloads } from '../../workloads/index.ts';
 import type { Workload, WorkloadSetting } from '../contracts/workload.ts';
 import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { requireOneOf } from '../experiments/run/flag-values.ts';
+import { requireOneOf } from '../plan/flags/flag-values.ts';
 import { targetsForWorkload } from '../targets/index.ts';
 import { describeForClients } from '../targets/renamed-functions.ts';
 import type { JsonFlag } from './run-args.ts';

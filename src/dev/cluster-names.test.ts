@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { CLUSTER_KINDS } from '../experiments/run/cluster-kinds/index.ts';
+import { CLUSTER_KINDS } from '../plan/cluster-kinds/index.ts';
 
 const SOURCES = path.resolve(import.meta.dirname, '..');
 const NAME = `'(?:${[...CLUSTER_KINDS.keys()].join('|')})'`;
@@ -17,7 +17,7 @@ const TESTS_FOR_KIND = [
 const EXEMPT = [
   /^dev\/|\.test\.ts$|\/(?:testing|testdata)\//,
   // The kinds themselves, and the parsers of their options.
-  /^clusters\/|\/cluster-kinds\/|\/run\/(?:compose-flags|endpoints-flag|remote-flags)\.ts$/,
+  /^clusters\/|\/cluster-kinds\/|^plan\/flags\/(?:compose-flags|endpoints-flag|remote-flags)\.ts$/,
   // These files write the options into a new project.
   /^experiments\/init\/(?:setup|suite)\.ts$/,
   // The contract passes the URLs of a running cluster to a target.

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import {
   checkFileName,
+  findFolderCycles,
   findImportCycles,
   controlsProcess,
   findImportViolation,
@@ -52,9 +53,9 @@ function findImports(from: string, source: string): ImportEdge[] {
   return found;
 }
 
-test('src consists of the 14 layers', () => {
+test('src consists of the 15 layers', () => {
   expect(fs.readdirSync(path.join(ROOT, 'src')).toSorted()).toEqual(LAYERS.toSorted());
-  expect(LAYERS).toHaveLength(14);
+  expect(LAYERS).toHaveLength(15);
 });
 
 test('every import points downwards and satisfies the import rule of its module', () => {
@@ -64,6 +65,20 @@ test('every import points downwards and satisfies the import rule of its module'
 
 test('no files import each other, even indirectly', () => {
   expect(findImportCycles(edges)).toEqual([]);
+});
+
+test('no folders of src/experiments import each other, even indirectly', () => {
+  expect(findFolderCycles(edges, 'src/experiments')).toEqual([]);
+  const back = { from: 'src/experiments/run/a.ts', to: 'src/experiments/hunt/b.ts', isType: true };
+  expect(findFolderCycles([...edges, back], 'src/experiments')).not.toEqual([]);
+});
+
+test('src/experiments/run has at most 30 source files', () => {
+  const sources = files.filter(
+    (file) => file.startsWith('src/experiments/run/') && !file.endsWith('.test.ts'),
+  );
+  expect(sources).toContain('src/experiments/run/record.ts');
+  expect(sources.length).toBeLessThanOrEqual(30);
 });
 
 test.each([
@@ -179,6 +194,7 @@ test.each<[string, string, RegExp]>([
   ['src/harness/interpreter/interpreter.ts', 'node:fs', /is a core/],
   ['src/harness/run.ts', 'src/clusters/local/launch.ts', /forbids/],
   ['src/experiments/run/run.ts', 'src/cli/main.ts', /upwards/],
+  ['src/plan/system.ts', 'src/experiments/control.ts', /upwards/],
   ['src/cli/main.ts', 'src/dev/layers.ts', /upwards/],
   ['src/results/paths.ts', 'src/analysis/judge/judge.ts', /upwards/],
   ['src/analysis/judge/judge.ts', 'checker/engines/wgl/wgl.ts', /no entry point/],

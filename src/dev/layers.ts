@@ -5,6 +5,7 @@ export const LAYERS: readonly string[] = [
   'library',
   'experiments',
   'sim',
+  'plan',
   'report',
   'harness',
   'targets',
@@ -48,7 +49,7 @@ const core = (path: string, imports: readonly string[]): ImportRule => ({
 });
 
 export const IMPORT_RULES: readonly ImportRule[] = [
-  ...['dev', 'cli', 'library', 'experiments', 'analysis', 'results'].map((name) => ({
+  ...['dev', 'cli', 'library', 'experiments', 'plan', 'analysis', 'results'].map((name) => ({
     path: `src/${name}`,
   })),
   core('checker', []),
@@ -136,6 +137,7 @@ const CHECKER_ENTRY_POINT_PATTERN =
 const ALLOWED_DEFECT_IMPORTERS = [
   'src/raft/defects',
   'src/sim/search',
+  'src/plan',
   'src/experiments',
   'src/cli',
 ];
@@ -199,6 +201,18 @@ export function findImportCycles(edges: readonly ImportEdge[]): string[] {
     return (imports.get(file) ?? []).flatMap(({ to }) => visit(to, [...path, file]));
   };
   return [...imports.keys()].flatMap((file) => visit(file, []));
+}
+
+/** Returns the cycles between the folders of a layer. A file beside those folders counts as a folder. */
+export function findFolderCycles(edges: readonly ImportEdge[], layer: string): string[] {
+  const folderOf = (file: string): string => file.slice(layer.length + 1).split('/')[0] ?? '';
+  const inside = edges.filter(
+    ({ from, to }) => isBelow(from, layer) && isBelow(to, layer) && !TEST_PATH_PATTERN.test(from),
+  );
+  const cycles = findImportCycles(
+    inside.map((edge) => ({ ...edge, from: folderOf(edge.from), to: folderOf(edge.to) })),
+  );
+  return [...new Set(cycles)];
 }
 
 /** The cores outside `src/` count as the bottom layer; their own rules restrict them. */

@@ -73,3 +73,10 @@ export function withoutResults(control: ExperimentControl): ExperimentControl {
   };
   return { ...control, onEvent };
 }
+
+export interface MergeFlags {
+  readonly resultsDir: string;
+  readonly force?: boolean;
+  readonly json?: boolean;
+  readonly verbose?: boolean;
+}

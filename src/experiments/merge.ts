@@ -1,8 +1,8 @@
 import { findBenchmarks, mergeBenchShards } from './bench/merge.ts';
-import type { ExperimentControl, ExperimentResult } from './control.ts';
+import type { ExperimentControl, ExperimentResult, MergeFlags } from './control.ts';
 import { findFirstNightlyRun, mergeShards } from './nightly/merge-shards.ts';
 import { sendNightlyResult } from './nightly/save.ts';
-import { hasSweep, type MergeFlags, runMergeCommand } from './sweep/merge.ts';
+import { hasSweep, runMergeCommand } from './sweep/merge.ts';
 
 /** `gong merge`: merges the shards of a nightly run, a benchmark or a sweep. */
 export async function mergeResults(

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Json } from '../../checker/index.ts';
 import { SAMPLE_PARSED_RUN_FLAGS } from '../dev/testing/run-flags.ts';
 import { ScratchProject } from '../dev/testing/scratch-project.ts';
-import { readRunConfig } from '../experiments/run/options.ts';
+import { readRunConfig } from '../plan/run-config.ts';
 
 /** A store in memory, which every client of the file shares. */
 const targetFile = (locate: string, respond = 'steps'): string => `

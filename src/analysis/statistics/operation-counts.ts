@@ -161,3 +161,5 @@ export class OperationCounter {
     return { started: succeeded + failed + unanswered, succeeded, failed, unanswered, errorKinds };
   }
 }
+
+export const OPERATION_COUNT_COLUMNS = ['started', 'succeeded', 'failed', 'unanswered'] as const;

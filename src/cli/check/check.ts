@@ -9,9 +9,9 @@ import { CHECK_SCHEMA_VERSION, type CheckCommandJsonLine } from '../../results/c
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { listWorkloadDirectories } from '../../results/workloads.ts';
 import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
-import type { KnownViolationsFile } from '../../experiments/run/expectations.ts';
+import type { KnownViolationsFile } from '../../plan/expectations.ts';
 import { exitCodeOf, usageError } from '../../lib/failure-message.ts';
-import { parseBudgetFlag, parseDurationFlag } from '../../experiments/run/flag-values.ts';
+import { parseBudgetFlag, parseDurationFlag } from '../../plan/flags/flag-values.ts';
 import { installShutdownHandlers } from '../signals.ts';
 import { locateHistory } from '../../experiments/history/locate.ts';
 import { printAnalysis, type PrintFlags } from './print.ts';
@@ -71,7 +71,7 @@ export async function runCheckCommand(
     flags.expect === undefined
       ? undefined
       : await (
-          await import('../../experiments/run/expectations.ts')
+          await import('../../plan/expectations.ts')
         ).loadExpectFlagFile(flags, (text) => process.stderr.write(text));
   using signals = installShutdownHandlers('undecided keys will be reported as unknown');
   const common = { ...options, signal: signals.signal };

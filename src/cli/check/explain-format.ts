@@ -8,7 +8,7 @@ import {
 } from '../../../checker/index.ts';
 import { formatTable } from '../../report/text/table.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import { requireOneOf } from '../../experiments/run/flag-values.ts';
+import { requireOneOf } from '../../plan/flags/flag-values.ts';
 import type { JsonFlag } from '../run-args.ts';
 import { printJson } from '../output.ts';
 

@@ -12,7 +12,7 @@ import type { JudgeVerdict } from '../../results/verdict.ts';
 import type { AssessedVerdict, ViolationAssessment } from '../../analysis/checks/diagnose.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
-import type { KnownViolationsFile } from '../../experiments/run/expectations.ts';
+import type { KnownViolationsFile } from '../../plan/expectations.ts';
 import { exitCodeOf, formatErrorForTerminal, formatStack } from '../../lib/failure-message.ts';
 import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
 import { formatNilReadWarning, formatEmptyHistoryError, formatPartialReadError } from './notes.ts';
@@ -171,8 +171,7 @@ async function applyKnownFailures(
 ): Promise<AssessedVerdict<JudgeVerdict> | undefined> {
   if (expected === undefined || manifest === undefined) return undefined;
   const { assessViolations } = await import('../../analysis/checks/diagnose.ts');
-  const { excuseKnownViolations, formatUtcDate } =
-    await import('../../experiments/run/expectations.ts');
+  const { excuseKnownViolations, formatUtcDate } = await import('../../plan/expectations.ts');
   const { readDocumentedAnomalies } = await import('../../results/anomalies.ts');
   const { runPaths } = await import('../../results/paths.ts');
   const run = { ...manifest, today: formatUtcDate(new Date()) };

@@ -12,7 +12,7 @@ import { DEFECTS } from '../../raft/defects/index.ts';
 import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 import { TRACE_LEVELS } from '../../sim/trace/trace.ts';
-import { STARTABLE_CLUSTERS } from '../../experiments/run/cluster-kinds/index.ts';
+import { STARTABLE_CLUSTERS } from '../../plan/cluster-kinds/index.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { type OptionName, listOptionsIn } from '../../lib/options/values.ts';
 import { flagOfOption } from '../../lib/options/command-line.ts';

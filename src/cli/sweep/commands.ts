@@ -1,4 +1,3 @@
-import type { MergeFlags } from '../../experiments/sweep/merge.ts';
 import type { SweepFlags } from '../../experiments/sweep/plan.ts';
 import {
   type CommandContext,
@@ -13,6 +12,7 @@ import { DEFAULT_RUN_FLAGS, listOptionsIn } from '../../lib/options/values.ts';
 import { addFlags, readGivenOptions } from '../../lib/options/command-line.ts';
 import { OUTPUT_HEADING } from '../../lib/options/help-groups.ts';
 import { addLoadFlags } from '../load-flags.ts';
+import type { MergeFlags } from '../../experiments/control.ts';
 
 export function addSweepCommand(context: CommandContext): void {
   const { program, perform, argv, setExit } = context;

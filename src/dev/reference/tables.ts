@@ -3,7 +3,7 @@ import path from 'node:path';
 import { nemeses } from '../../../nemesis/index.ts';
 import { maelstromWorkloads, namedWorkloads } from '../../../workloads/index.ts';
 import { nemesesAsJson } from '../../cli/nemeses.ts';
-import { CLUSTER_KINDS } from '../../experiments/run/cluster-kinds/index.ts';
+import { CLUSTER_KINDS } from '../../plan/cluster-kinds/index.ts';
 import { flagOfOption } from '../../lib/options/command-line.ts';
 import { listOptionsIn, OPTION_NAMES, OPTION_SPECS } from '../../lib/options/values.ts';
 import type { OptionSpec } from '../../lib/options/table.ts';

@@ -2,7 +2,7 @@ import { resolveSearchSpace } from '../../experiments/hunt/space.ts';
 import { TrialSource, type TrialSourceOptions } from '../../experiments/hunt/trial-source.ts';
 import type { Trial } from '../../experiments/hunt/trial.ts';
 import type { TurnRecord } from '../../experiments/hunt/turn-record.ts';
-import type { ReplayOptions } from '../../experiments/run/replay-file.ts';
+import type { ReplayOptions } from '../../plan/replay-file.ts';
 import { defined } from '../../lib/assert.ts';
 import { parseDuration, SECOND } from '../../lib/duration.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';

@@ -1,4 +1,4 @@
-import type { RunFlags } from '../../experiments/run/options.ts';
+import type { RunFlags } from '../../plan/run-config.ts';
 import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
 
 /** The parsed flags of `gong run --workload register --seed 7`. */

@@ -13,7 +13,7 @@ import {
   resolveRunFlags,
 } from '../../experiments/run/run.ts';
 import { runTrial } from '../../experiments/hunt/trial.ts';
-import type { RunFlags } from '../../experiments/run/options.ts';
+import type { RunFlags } from '../../plan/run-config.ts';
 import type { RunJson } from '../../report/json.ts';
 
 const FAILED_THRESHOLD_RESULT = {

@@ -14,11 +14,10 @@ import { analyzeRun } from '../run/analyze.ts';
 import { sendErrors } from '../run/publish.ts';
 import { type RecordedRun, recordRun, type RunContext, type RunHooks } from '../run/record.ts';
 import { createRunDirWithManifest } from '../run/run.ts';
-import { hasOperations, recordFootprint } from '../run/footprint.ts';
-import { describeDocumentedAnomalies } from '../run/system.ts';
+import { hasOperations, recordFootprint } from '../guards/footprint.ts';
+import { describeDocumentedAnomalies } from '../../plan/system.ts';
 import { formatPlantedBugWarning } from '../run/text.ts';
 import type { RunProgressDisplay } from '../run/view.ts';
-import type { Shard } from '../sweep/matrix.ts';
 import {
   type BenchConfig,
   type BenchFlags,
@@ -47,7 +46,8 @@ import {
   sendStart,
 } from '../control.ts';
 import { summarizeStaleness } from '../../analysis/staleness/report.ts';
-import { findClientIsolation } from '../run/isolation-flag.ts';
+import { findClientIsolation } from '../../plan/flags/isolation-flag.ts';
+import type { Shard } from '../../lib/shard.ts';
 
 /** The variables of GitHub Actions, GitLab CI and Jenkins. */
 const CI_COMMIT_VARIABLES = ['GITHUB_SHA', 'CI_COMMIT_SHA', 'GIT_COMMIT'];

@@ -6,14 +6,14 @@ import { listMeasuredFunctions, LOAD_VERSION } from './load/operations.ts';
 import type { Threshold } from '../../analysis/thresholds/threshold.ts';
 import { DEFAULT_RUN_TIMEOUTS } from '../../harness/run-options.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { parseIntegerFlag } from '../run/flag-values.ts';
+import { parseIntegerFlag } from '../../plan/flags/flag-values.ts';
 import {
   readRunConfig,
   type RunConfig,
   type RunFlags,
   tuneForMeasurement,
-} from '../run/options.ts';
-import { adoptServerReportedSettings } from '../run/server-settings.ts';
+} from '../../plan/run-config.ts';
+import { adoptServerReportedSettings } from '../../plan/server-settings.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { splitVersion } from '../../targets/install/catalog.ts';
 import { CANARY_CLIENT_COUNT, createCanaryWorkload } from './canaries.ts';
@@ -28,7 +28,7 @@ import {
   listOptionsIn,
   pickOptions,
 } from '../../lib/options/values.ts';
-import { namesUserNodes } from '../run/cluster-kinds/index.ts';
+import { namesUserNodes } from '../../plan/cluster-kinds/index.ts';
 import { type BenchLoad, parseLoad, refuseDataFlags, type TimedLoadFlags } from './load-flags.ts';
 import { readYcsbLoad } from './ycsb-file.ts';
 import type { Manifest } from '../../results/manifest.ts';

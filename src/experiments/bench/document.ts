@@ -1,5 +1,9 @@
 import { stringify } from 'csv-stringify/sync';
-import { type OperationCounts, sumCounts } from '../../analysis/statistics/operation-counts.ts';
+import {
+  type OperationCounts,
+  sumCounts,
+  OPERATION_COUNT_COLUMNS,
+} from '../../analysis/statistics/operation-counts.ts';
 import {
   type LoadMeasurement,
   type ThroughputKnee,
@@ -9,7 +13,6 @@ import type { MeasurementSummary } from '../../analysis/statistics/bench-summary
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import type { LoadPhase } from './load/populate.ts';
 import type { WrongReads } from './load/read-verifier.ts';
-import type { Shard } from '../sweep/matrix.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { readBenchmark } from '../../report/documents.ts';
@@ -20,11 +23,11 @@ import type { RunPaths } from '../../results/paths.ts';
 import type { TestedProgram } from '../../results/program.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import { OPERATION_COUNT_COLUMNS } from '../compare/runs-csv.ts';
 import type { OverallOutcome } from '../outcome/outcome.ts';
 import type { StalenessSummary } from '../../analysis/staleness/report.ts';
 import { findSlowestNode } from '../../analysis/staleness/visibility-summary.ts';
 import type { DataSet } from './data-set.ts';
+import type { Shard } from '../../lib/shard.ts';
 
 export const BENCH_SCHEMA_VERSION = 1;
 

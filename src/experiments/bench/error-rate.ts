@@ -10,7 +10,7 @@ import { escapeToOneLine } from '../../lib/one-line.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { BenchResults } from './document.ts';
-import { parsePercentage } from '../run/flag-values.ts';
+import { parsePercentage } from '../../plan/flags/flag-values.ts';
 
 /** Parses a percentage such as `5%` into a fraction. @throws UserError (`usage`, GONG-E540) */
 export function parseMaxErrorRate(text: string): number {

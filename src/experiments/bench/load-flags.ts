@@ -7,8 +7,8 @@ import {
   parseIntegerFlag,
   parseRateFlag,
   requireOneOf,
-} from '../run/flag-values.ts';
-import type { RunConfig } from '../run/options.ts';
+} from '../../plan/flags/flag-values.ts';
+import type { RunConfig } from '../../plan/run-config.ts';
 import { parseMaxErrorRate } from './error-rate.ts';
 import { KEY_DISTRIBUTIONS } from './load/keys.ts';
 import { LATENCY_QUANTILES, type LatencyBound } from './load/knee.ts';

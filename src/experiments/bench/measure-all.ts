@@ -32,8 +32,8 @@ import {
   countRequiredPorts,
 } from '../../clusters/local/ports.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { createQuotaGuard, fullStoreError } from '../run/full-store.ts';
-import type { QuotaGuard } from '../run/quota-guard.ts';
+import { createQuotaGuard, fullStoreError } from '../guards/full-store.ts';
+import type { QuotaGuard } from '../guards/quota-guard.ts';
 import { formatProgressLine } from './text.ts';
 import { hasLaggingReplicas, probeVisibilityDuring } from './visibility-probe.ts';
 import { findValueBytesMax } from './load/values.ts';

@@ -17,14 +17,13 @@ import { BENCH_SUITE_NAME, createRunDir } from '../../results/run-dir.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { errorReason, isRetryableExit } from '../outcome/outcome.ts';
 import { sendErrors } from '../run/publish.ts';
-import type { MergeFlags } from '../sweep/merge.ts';
 import { addShardMeasurements } from './add-shards.ts';
 import { type BenchJson, type BenchShard, readBenchJson } from './document.ts';
 import { checkErrorRate } from './error-rate.ts';
 import { sumWrongReads } from './load/read-verifier.ts';
 import { reportBench } from './report.ts';
 import { listSubjectsOfFigures, parseBenchThresholds } from './thresholds.ts';
-import type { ExperimentControl, ExperimentResult } from '../control.ts';
+import type { ExperimentControl, ExperimentResult, MergeFlags } from '../control.ts';
 
 interface StoredShard extends BenchShard {
   readonly directory: string;

@@ -2,8 +2,8 @@ import { YCSB_WORKLOADS } from './load/mix.ts';
 import { type BenchOperation, MIX_FUNCTIONS, type OperationMix } from './load/operations.ts';
 import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import type { RunConfig } from '../run/options.ts';
-import type { SystemUnderTest } from '../run/system.ts';
+import type { RunConfig } from '../../plan/run-config.ts';
+import type { SystemUnderTest } from '../../plan/system.ts';
 
 /** The models under which operations can be measured, in order of preference. */
 const REGISTER_MODELS = ['cas-register', 'register'];

@@ -10,7 +10,7 @@ import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { errorReason, makeInfraFailureReason } from '../outcome/outcome.ts';
-import { describeRemainingKeys } from '../run/footprint.ts';
+import { describeRemainingKeys } from '../guards/footprint.ts';
 import { sendErrors } from '../run/publish.ts';
 import { saveReports } from '../run/save.ts';
 import { describeDiagnoses } from '../run/summary.ts';

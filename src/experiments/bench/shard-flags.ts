@@ -1,7 +1,6 @@
 import { usageError } from '../../lib/failure-message.ts';
-import type { ClusterKind } from '../run/cluster-kinds/kind.ts';
-import type { Shard } from '../sweep/matrix.ts';
-import { parseShardFlag } from '../sweep/matrix.ts';
+import type { ClusterKind } from '../../plan/cluster-kinds/kind.ts';
+import { type Shard, parseShardFlag } from '../../lib/shard.ts';
 
 export interface ShardFlags {
   readonly shard?: string;

@@ -29,14 +29,14 @@ import type { BenchResults } from './document.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { type Block, figureTable, type Note, type TableBlock } from '../../report/result-page.ts';
 import { formatBlocksAsText } from '../../report/text/result-page.ts';
-import { describeWrites } from '../run/footprint.ts';
+import { describeWrites } from '../guards/footprint.ts';
 import { findLongestErrorStallNs } from './thresholds.ts';
 import { findSlowestNode } from '../../analysis/staleness/visibility-summary.ts';
 import { buildVisibilityTable, formatVisibility } from '../../report/text/visibility.ts';
 import { describeDataSet } from './data-set.ts';
-import { findClientIsolation } from '../run/isolation-flag.ts';
+import { findClientIsolation } from '../../plan/flags/isolation-flag.ts';
 import { describeDrift, findDrift } from '../../analysis/statistics/drift.ts';
-import { describeRoundTrips } from '../run/round-trips.ts';
+import { describeRoundTrips } from '../../plan/flags/round-trips.ts';
 
 /** Above this CPU use by other programs, the results get a warning. */
 const BACKGROUND_LOAD_WARNING_CORES = 0.35;

@@ -20,7 +20,7 @@ import {
 } from '../../analysis/thresholds/threshold.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { plural } from '../../lib/text.ts';
-import { invalidThresholdError } from '../run/threshold-flags.ts';
+import { invalidThresholdError } from '../../plan/flags/threshold-flags.ts';
 import { SLOW_ERROR_THRESHOLD_NS } from '../../analysis/statistics/operation-counts.ts';
 
 /** The metrics that a benchmark measures. `f` is an entry of `--operations`, or one of its functions. */

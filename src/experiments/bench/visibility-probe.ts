@@ -25,8 +25,8 @@ import type { CatchUpRecord } from '../../results/catch-up.ts';
 import { LineWriter } from '../../results/line-writer.ts';
 import { withKeyPrefix } from '../../targets/key-prefix.ts';
 import { findWorkloadMismatch } from '../../targets/workload-compatibility.ts';
-import type { RunConfig } from '../run/options.ts';
-import { allowsLag } from '../run/replicas.ts';
+import type { RunConfig } from '../../plan/run-config.ts';
+import { allowsLag } from '../../plan/replicas.ts';
 import type { BenchCluster } from './load/store.ts';
 import type { LoadMeasurement } from '../../analysis/statistics/load-measurement.ts';
 

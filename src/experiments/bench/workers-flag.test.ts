@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
-import { loadSystemUnderTest } from '../run/system.ts';
+import { loadSystemUnderTest } from '../../plan/system.ts';
 import { parseWorkersFlag } from './workers-flag.ts';
 
 const raft = await loadSystemUnderTest({ ...DEFAULT_RUN_FLAGS, nodes: '3' }, undefined);

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { usageError } from '../../lib/failure-message.ts';
-import { parseIntegerFlag } from '../run/flag-values.ts';
-import type { SystemUnderTest } from '../run/system.ts';
+import { parseIntegerFlag } from '../../plan/flags/flag-values.ts';
+import type { SystemUnderTest } from '../../plan/system.ts';
 
 export interface WorkerSettings {
   readonly workers: number;

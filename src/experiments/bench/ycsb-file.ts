@@ -1,6 +1,6 @@
 import { usageError } from '../../lib/failure-message.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
-import { readYcsbProperties } from '../run/ycsb-properties.ts';
+import { readYcsbProperties } from '../../plan/flags/ycsb-properties.ts';
 import { HOTSPOT_SHARES, KEY_DISTRIBUTIONS } from './load/keys.ts';
 import { KEY_COUNT_MAX, type KeySpaceSettings } from './load/operations.ts';
 

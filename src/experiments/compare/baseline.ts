@@ -13,7 +13,7 @@ import {
   type SeriesCommandLine,
 } from './series.ts';
 import { describeHardware } from '../../results/machine.ts';
-import { sendRemainingKeys } from '../run/footprint.ts';
+import { sendRemainingKeys } from '../guards/footprint.ts';
 import { runPaths } from '../../results/paths.ts';
 import { COMPARE_SUITE_NAME, createComparisonDir } from '../../results/run-dir.ts';
 import { writeJson } from '../../results/atomic-file.ts';
@@ -37,7 +37,7 @@ import { type ComparisonOptions, reportNewFindings } from './pairs.ts';
 import { type ComparisonPlan, type CompareFlags } from './plan.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { plural } from '../../lib/text.ts';
-import { randomSeed } from '../run/options.ts';
+import { randomSeed } from '../../plan/run-config.ts';
 import { markFinished, markUnfinished } from '../outcome/unfinished.ts';
 import { type ExperimentControl, type ExperimentResult, sendResult } from '../control.ts';
 import { findMetricScope, selectMetrics } from './select-metrics.ts';

@@ -11,8 +11,8 @@ import {
 } from '../../lib/options/values.ts';
 import { type BenchConfig, type BenchFlags, readBenchConfig } from '../bench/config.ts';
 import { LOAD_FLAG_NAMES, type LoadFlags } from '../bench/load-flags.ts';
-import { readYcsbProperties } from '../run/ycsb-properties.ts';
-import { recordFootprint } from '../run/footprint.ts';
+import { readYcsbProperties } from '../../plan/flags/ycsb-properties.ts';
+import { recordFootprint } from '../guards/footprint.ts';
 
 export interface BenchTemplate {
   readonly flags: BenchFlags;

@@ -10,11 +10,11 @@ import { makeDirectories } from '../../results/make-directories.ts';
 import { createComparisonDir, createStoredComparisonDir } from '../../results/run-dir.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { EXIT, interruptExit } from '../../lib/exit-codes.ts';
-import { refuseDataLossInSeries } from '../run/data-loss.ts';
-import { sendRemainingKeys, sendSeriesWrites } from '../run/footprint.ts';
+import { refuseDataLossInSeries } from '../guards/data-loss.ts';
+import { sendRemainingKeys, sendSeriesWrites } from '../guards/footprint.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { parseDurationFlag, parsePercentage } from '../run/flag-values.ts';
+import { parseDurationFlag, parsePercentage } from '../../plan/flags/flag-values.ts';
 import {
   decideOutcome,
   type FailureReason,
@@ -22,7 +22,7 @@ import {
   type OverallOutcome,
 } from '../outcome/outcome.ts';
 import { publishReports, outcomeJunit } from '../outcome/publish.ts';
-import { randomSeed } from '../run/options.ts';
+import { randomSeed } from '../../plan/run-config.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import { locateProgram } from '../run/tested-program.ts';
 import { buildComparisonDocument, type ComparisonDocument } from './document.ts';

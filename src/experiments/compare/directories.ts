@@ -13,7 +13,7 @@ import { isRunDirectory, listRunDirectories, listSubdirectories } from '../../re
 import { readMeasuredRun } from './measured-run.ts';
 import type { CompareFlags } from './plan.ts';
 import type { ExperimentControl } from '../control.ts';
-import { CLUSTER_KINDS } from '../run/cluster-kinds/index.ts';
+import { CLUSTER_KINDS } from '../../plan/cluster-kinds/index.ts';
 import { selectMetrics } from './select-metrics.ts';
 import { pickLoadFlags } from './bench-load.ts';
 

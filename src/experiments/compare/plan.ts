@@ -14,7 +14,7 @@ import {
   type VariantRunOptions,
   type SeriesCommandLine,
 } from './series.ts';
-import type { RunFlags } from '../run/options.ts';
+import type { RunFlags } from '../../plan/run-config.ts';
 import { findMetricScope, selectMetrics } from './select-metrics.ts';
 import type { LoadFlags } from '../bench/load-flags.ts';
 

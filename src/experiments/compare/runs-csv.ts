@@ -2,6 +2,7 @@ import { stringify } from 'csv-stringify/sync';
 import type { MeasuredRun } from './comparison-report.ts';
 import { isLagMetric, isMedianOfOneType, type MetricDefinition } from './metrics.ts';
 import { escapeSpreadsheetFormula } from '../../report/csv-cells.ts';
+import { OPERATION_COUNT_COLUMNS } from '../../analysis/statistics/operation-counts.ts';
 
 /** Formats `runs.csv`, with one row per run. Times are in nanoseconds, shares from 0 to 1. */
 export function formatRunsCsv(
@@ -16,8 +17,6 @@ export function formatRunsCsv(
   ]);
   return stringify([['variant', 'pair', ...runCsvHeader(metrics)], ...rows]);
 }
-
-export const OPERATION_COUNT_COLUMNS = ['started', 'succeeded', 'failed', 'unanswered'] as const;
 
 /** Returns the columns that the `runs.csv` of a comparison and of a sweep have in common. */
 export function runCsvHeader(metrics: readonly MetricDefinition[]): readonly string[] {

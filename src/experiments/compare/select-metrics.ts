@@ -1,6 +1,6 @@
 import { usageError } from '../../lib/failure-message.ts';
 import { canProbe, mayLag } from '../bench/visibility-probe.ts';
-import { whyNoStalenessMetric } from '../run/lag-measurement.ts';
+import { whyNoStalenessMetric } from '../../plan/lag-measurement.ts';
 import { parseLagMetric } from './lag-metrics.ts';
 import { DEFAULT_LOAD_METRICS, type LoadPace, parseLoadMetric } from './load-metrics.ts';
 import {

@@ -6,7 +6,7 @@ import { createPairMembers } from './pair-controller.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { exitCodeOf } from '../../lib/failure-message.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
-import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
+import { readRunConfig, type RunConfig, type RunFlags } from '../../plan/run-config.ts';
 import type { RunHooks } from '../run/record.ts';
 import { type PerformRunFunction, performRun, resolveRunFlags } from '../run/run.ts';
 import type { MeasuredRun } from './comparison-report.ts';
@@ -28,7 +28,7 @@ import {
   mergeOptions,
 } from '../../lib/options/values.ts';
 import { optionsToArgs, parseRunArgs } from '../../lib/options/command-line.ts';
-import { addMaelstromDefaults } from '../run/implied-options.ts';
+import { addMaelstromDefaults } from '../../plan/implied-options.ts';
 import {
   type BenchTemplate,
   createBenchTemplate,
@@ -39,9 +39,9 @@ import {
 } from './bench-load.ts';
 import type { LoadFlags } from '../bench/load-flags.ts';
 import { runComparedBench } from '../bench/bench.ts';
-import { mergeSettingWarnings } from '../run/system.ts';
+import { mergeSettingWarnings } from '../../plan/system.ts';
 import { removeStoredKeys } from '../remove-keys/remove-keys.ts';
-import { recordFootprint } from '../run/footprint.ts';
+import { recordFootprint } from '../guards/footprint.ts';
 
 interface PlannedPairRun {
   /** 0 is the reference variant and 1 the candidate. */

@@ -9,7 +9,7 @@ import type { ComparisonPlan } from './plan.ts';
 import { describeRunLoad, listLoadLines } from './load-text.ts';
 import type { VariantRunOptions } from './series.ts';
 import { benchSettingsForManifest } from '../bench/config.ts';
-import { findClientIsolation } from '../run/isolation-flag.ts';
+import { findClientIsolation } from '../../plan/flags/isolation-flag.ts';
 import { collectEffectiveSettings } from '../run/recorded-settings.ts';
 
 export function describeComparisonPlan(

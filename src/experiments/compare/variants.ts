@@ -1,5 +1,5 @@
 import { splitArgs } from '../../lib/text.ts';
-import { splitSetting } from '../run/flag-values.ts';
+import { splitSetting } from '../../plan/flags/flag-values.ts';
 import { parseStoredArgs } from '../../lib/options/command-line.ts';
 
 export interface NamedRunArgs {

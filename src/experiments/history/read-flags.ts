@@ -5,7 +5,7 @@ import type {
   HistoryReadSettings,
 } from '../../analysis/histories/read.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { parseIntegerFlag } from '../run/flag-values.ts';
+import { parseIntegerFlag } from '../../plan/flags/flag-values.ts';
 
 export interface HistoryReadFlags {
   readonly format?: string;

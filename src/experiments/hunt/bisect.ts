@@ -12,8 +12,8 @@ import {
   sendResult,
   sendStart,
 } from '../control.ts';
-import { parseIntegerFlag } from '../run/flag-values.ts';
-import { readReplayFile } from '../run/replay-file.ts';
+import { parseIntegerFlag } from '../../plan/flags/flag-values.ts';
+import { readReplayFile } from '../../plan/replay-file.ts';
 import { INTERRUPT_MESSAGE } from '../run/run.ts';
 import { judgeReplay, type ReplayOutcome } from './replay.ts';
 import { countPassesToConfirm } from './reproduce.ts';

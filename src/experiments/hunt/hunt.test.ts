@@ -9,15 +9,15 @@ import type { ExitCode } from '../../lib/exit-codes.ts';
 import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
 import { readRunRecord } from '../../report/index.ts';
 import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
-import { readWorkloadList } from '../run/mixed-config.ts';
-import type { ReplayOptions } from '../run/replay-file.ts';
+import { readWorkloadList } from '../../plan/mixed-config.ts';
+import type { ReplayOptions } from '../../plan/replay-file.ts';
 import { type HuntRequest, performHunt } from './hunt.ts';
 import { decideHuntOutcome } from './result.ts';
 import { findDefaultJobLimits, resolveSearchSpace } from './space.ts';
 import { describeHuntPlan, describeHuntResult } from './terminal.ts';
 import { toReplayFile, type Trial } from './trial.ts';
 import { TrialSource } from './trial-source.ts';
-import { addImpliedOptions } from '../run/implied-options.ts';
+import { addImpliedOptions } from '../../plan/implied-options.ts';
 
 const spaceOf = (options: ReplayOptions, nemesis?: string) =>
   resolveSearchSpace({ options, nemesis, defect: undefined });

@@ -2,8 +2,8 @@ import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { appendKeyLocation } from '../../results/key-locations.ts';
-import { DATA_LOSS_ERROR_CODE } from '../run/data-loss.ts';
-import { FULL_STORE_ERROR_CODE } from '../run/full-store.ts';
+import { DATA_LOSS_ERROR_CODE } from '../guards/data-loss.ts';
+import { FULL_STORE_ERROR_CODE } from '../guards/full-store.ts';
 import { FINAL_RECOVERY_NS } from '../../harness/faults/plan.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { EXIT, worstExit, interruptExit } from '../../lib/exit-codes.ts';
@@ -36,15 +36,10 @@ import {
   makeInfraFailureReason,
   provedNothingReason,
 } from '../outcome/outcome.ts';
-import type { FailureKind } from '../outcome/failure-name.ts';
-import {
-  type FindingIdentity,
-  judgeRepeat,
-  kindToReproduce,
-  type Recurrence,
-} from '../outcome/recurrence.ts';
+import { judgeRepeat, kindToReproduce, type Recurrence } from '../outcome/recurrence.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
 import { findFinalOutage } from '../outcome/outage.ts';
+import type { FailureKind, FindingIdentity } from '../../results/finding.ts';
 
 /** No trial starts with less time than this for its faults. */
 const TRIAL_LENGTH_NS_MIN = 3 * SECOND;

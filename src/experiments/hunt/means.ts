@@ -6,7 +6,7 @@ import { nameNodes } from '../../clusters/launch-request.ts';
 import { listReplaceableNodes } from '../../harness/faults/goal.ts';
 import { defined } from '../../lib/assert.ts';
 import { assignRoles, listBackendRoles } from '../../lib/roles.ts';
-import { hasFixedPrimary } from '../run/audit-plan.ts';
+import { hasFixedPrimary } from '../../plan/faults/audit-plan.ts';
 import type { HuntScenario, ScenarioMeans } from './scenarios/scenario.ts';
 import type { ScheduleLimits } from './schedules.ts';
 import type { ClusterChoice, SearchSpace, WorkloadChoice } from './space.ts';

@@ -5,9 +5,9 @@ import {
   omitOptions,
   pickOptions,
 } from '../../lib/options/values.ts';
-import { refuseDataLossInSeries } from '../run/data-loss.ts';
-import { addMaelstromDefaults } from '../run/implied-options.ts';
-import { parseOverlapFlags } from '../run/options.ts';
+import { refuseDataLossInSeries } from '../guards/data-loss.ts';
+import { addMaelstromDefaults } from '../../plan/implied-options.ts';
+import { parseOverlapFlags } from '../../plan/run-config.ts';
 import { locateProgram } from '../run/tested-program.ts';
 import type { HuntRequest } from './hunt.ts';
 import {

@@ -2,14 +2,9 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { finishRound, type Round, type RoundRequest, ROUND_GAP_NS } from './rounds.ts';
 import { type ScenarioMeans, ScenarioSchedule } from './scenarios/scenario.ts';
 import { addStorageFault } from './scenarios/storage.ts';
-import {
-  type DrawableFault,
-  type FaultPredicate,
-  isKill,
-  isPartition,
-  needsFilter,
-} from './schedules.ts';
+import { type FaultPredicate, isKill, needsFilter } from './schedules.ts';
 import type { Turns } from './turns.ts';
+import { type DrawableFault, isPartition } from '../../plan/faults/drawable-faults.ts';
 
 export const QUICK_ROUND = 'quick-pass';
 const OWN_ROUND = 3;

@@ -1,13 +1,10 @@
 import { EXIT } from '../../lib/exit-codes.ts';
 import type { NamedFailure } from '../outcome/failure-name.ts';
-import {
-  type FindingIdentity,
-  isSameFinding,
-  listDistinctFailures,
-} from '../outcome/recurrence.ts';
+import { isSameFinding, listDistinctFailures } from '../outcome/recurrence.ts';
 import { compareTerms } from '../run/fix-confirmation.ts';
-import type { ReplayFile } from '../run/replay-file.ts';
+import type { ReplayFile } from '../../plan/replay-file.ts';
 import type { TrialResult } from './trial.ts';
+import type { FindingIdentity } from '../../results/finding.ts';
 
 /**
  * What one run of a replay file says about its finding. Only `passed` is evidence of its absence.

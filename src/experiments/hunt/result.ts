@@ -1,5 +1,4 @@
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
-import type { FailureKind } from '../outcome/failure-name.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { AuditOmission } from '../../results/audit.ts';
 import type { FindingDiagnosis } from '../../results/diagnosis.ts';
@@ -13,6 +12,7 @@ import {
   provedNothingReason,
 } from '../outcome/outcome.ts';
 import { type SearchRun, tolerateInconclusiveRuns } from '../outcome/run-class.ts';
+import type { FailureKind } from '../../results/finding.ts';
 
 export const HUNT_SCHEMA_VERSION = 1;
 

@@ -1,8 +1,9 @@
 import { SECOND } from '../../lib/duration.ts';
 import { findEndNs, type Round, ROUND_GAP_NS, type RoundRequest } from './rounds.ts';
 import type { HuntScenario, ScenarioMeans } from './scenarios/scenario.ts';
-import { isKill, isPartition, type TrialFault } from './schedules.ts';
+import { isKill, type TrialFault } from './schedules.ts';
 import type { Trial } from './trial.ts';
+import { isPartition } from '../../plan/faults/drawable-faults.ts';
 
 /** A trial may take this multiple of its planned length before it skips its last rounds. */
 const OVERRUN_MAX = 1.3;

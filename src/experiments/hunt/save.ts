@@ -10,18 +10,18 @@ import { readManifest, writeManifest } from '../../results/manifest.ts';
 import { createDiscardableRunDir, createUniqueDirectory } from '../../results/run-dir.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { readDefaultSettings } from '../run/recorded-settings.ts';
-import { TRIAL_FILE_NAME } from '../run/replay-file.ts';
+import { TRIAL_FILE_NAME } from '../../plan/replay-file.ts';
 import { renderStoredHuntPage } from './page.ts';
 import { MEASUREMENT_RUNS } from './reproduce.ts';
 import type { Reproduction } from './shrink.ts';
 import type { HuntResult } from './result.ts';
 import { HUNT_FILE, HUNT_PAGE_FILE, HUNTS_DIRECTORY } from './stored.ts';
 import { toReplayFile, type Trial } from './trial.ts';
-import type { FindingIdentity } from '../outcome/recurrence.ts';
 import { markFinished } from '../outcome/unfinished.ts';
 import { pickOptions } from '../../lib/options/values.ts';
 import { optionsToArgs } from '../../lib/options/command-line.ts';
 import { runPaths } from '../../results/paths.ts';
+import type { FindingIdentity } from '../../results/finding.ts';
 
 /** Returns the arguments of `gong` that replay a file. A planted bug is never part of the file. */
 function replayArgs(file: string, defect: string | undefined): readonly string[] {

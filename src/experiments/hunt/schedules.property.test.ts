@@ -2,17 +2,12 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
-import {
-  type DrawableFault,
-  drawSchedule,
-  mutateSchedule,
-  type ScheduleLimits,
-  separateOutages,
-} from './schedules.ts';
+import { drawSchedule, mutateSchedule, type ScheduleLimits, separateOutages } from './schedules.ts';
 import { drawTakeoverSchedule } from './scenarios/outdated-minority.ts';
 import { ScheduleSearch } from './search.ts';
 import { lookUpEffects, nemeses } from '../../../nemesis/index.ts';
 import { defined } from '../../lib/assert.ts';
+import type { DrawableFault } from '../../plan/faults/drawable-faults.ts';
 
 function makeFault(name: string): DrawableFault {
   const [kind = '', shape = ''] = name.split(':');

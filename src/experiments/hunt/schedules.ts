@@ -1,22 +1,12 @@
 import type { FaultEffect } from '../../contracts/fault-effects.ts';
-import type { FaultTrigger, Nemesis } from '../../contracts/nemesis.ts';
+import type { FaultTrigger } from '../../contracts/nemesis.ts';
 import type { ScheduleEntry } from '../../harness/faults/schedule-file.ts';
 import { type DurationRange, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { SeededRandomGenerator } from '../../lib/prng.ts';
+import { type DrawableFault, isPartition } from '../../plan/faults/drawable-faults.ts';
 
 /** A fault of a trial. Unless it names them, its shape and seed choose the victims when the fault starts. */
 export type TrialFault = Omit<ScheduleEntry, 'word' | 'assigned' | 'value'>;
-
-/** A shape that the target survives. */
-export interface DrawableFault extends Pick<Nemesis, 'kind' | 'requires' | 'effects'> {
-  readonly shape: string;
-  readonly hitsLeader: boolean;
-  /** True if only some shapes of the kind are allowed. Two of them could add up to another. */
-  readonly isRestricted: boolean;
-  /** `NemesisShape` documents these two fields. */
-  readonly countsAs?: string;
-  readonly isBeforeLoad?: boolean;
-}
 
 export interface ScheduleLimits {
   readonly faults: readonly DrawableFault[];
@@ -40,7 +30,6 @@ export type FaultPredicate = (fault: DrawableFault) => boolean;
 /** A crash that needs only process control is quick, and may overlap other crashes. */
 export const isKill: FaultPredicate = ({ effects, requires }) =>
   effects.includes('crashes-node') && requires === 'processes';
-export const isPartition: FaultPredicate = ({ effects }) => effects.includes('cuts-links');
 export const isPause: FaultPredicate = ({ effects, requires }) =>
   effects.includes('may-pause-node') && requires === 'processes';
 

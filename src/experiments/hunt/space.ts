@@ -10,21 +10,25 @@ import { UserError } from '../../lib/user-error.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { coversWorkload, type KnownViolationEntry } from '../../results/expectations.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
-import { addCustomNemeses } from '../run/custom-nemesis.ts';
-import { documentedAnomalies } from '../run/documented-anomalies.ts';
-import { loadExpectFlagFile } from '../run/expectations.ts';
-import { canShareRun, readWorkloadList } from '../run/mixed-config.ts';
-import { readsSettingsAfterStart } from '../run/system.ts';
+import { addCustomNemeses } from '../../plan/user-code/custom-nemesis.ts';
+import { documentedAnomalies } from '../../plan/documented-anomalies.ts';
+import { loadExpectFlagFile } from '../../plan/expectations.ts';
+import { canShareRun, readWorkloadList } from '../../plan/mixed-config.ts';
+import { readsSettingsAfterStart } from '../../plan/system.ts';
 import {
   addEngineLimits,
   findNamedWorkload,
   listWorkloadNames,
   readRunConfig,
   type RunConfig,
-} from '../run/options.ts';
-import type { ReplayOptions } from '../run/replay-file.ts';
-import { findDelayKind, listDrawableFaults } from './drawable-faults.ts';
-import { type DrawableFault, isKill } from './schedules.ts';
+} from '../../plan/run-config.ts';
+import type { ReplayOptions } from '../../plan/replay-file.ts';
+import {
+  findDelayKind,
+  listDrawableFaults,
+  type DrawableFault,
+} from '../../plan/faults/drawable-faults.ts';
+import { isKill } from './schedules.ts';
 import { DEFAULT_RUN_FLAGS, mergeOptions } from '../../lib/options/values.ts';
 import { causesUndeclaredDuplicates } from '../../analysis/losses/consequences.ts';
 

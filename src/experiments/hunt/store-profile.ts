@@ -1,7 +1,7 @@
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { LoadedRunDirectory } from '../../report/index.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
-import type { ReplayOptions } from '../run/replay-file.ts';
+import type { ReplayOptions } from '../../plan/replay-file.ts';
 import { measureFailoverNs } from './states.ts';
 import type { TrialWorkload } from './trial.ts';
 import type { StoreMeasurements } from './turn-record.ts';

@@ -10,7 +10,7 @@ import {
   describeTrialLoad,
 } from './text.ts';
 import { formatSeconds } from '../run/text.ts';
-import { describeWrites, warnOfIrreversibleFaults } from '../run/footprint.ts';
+import { describeWrites } from '../guards/footprint.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
@@ -31,7 +31,8 @@ import { describeOmittedWorkloads, listUndrawnFaults } from './untested.ts';
 import { countInjectedFaults } from './coverage.ts';
 import { LARGE_SHARE_SETTING } from '../../contracts/workload.ts';
 import { takesStrings } from '../../targets/large-values/sender.ts';
-import { describeRoundTrips } from '../run/round-trips.ts';
+import { describeRoundTrips } from '../../plan/flags/round-trips.ts';
+import { warnOfIrreversibleFaults } from '../../plan/faults/usable-faults.ts';
 
 const PROGRESS_BAR_COLUMNS = 24;
 const REDRAW_INTERVAL_MS = 1_000;

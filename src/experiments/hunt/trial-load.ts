@@ -1,5 +1,5 @@
 import type { SeededRandomGenerator } from '../../lib/prng.ts';
-import type { ReplayOptions } from '../run/replay-file.ts';
+import type { ReplayOptions } from '../../plan/replay-file.ts';
 import type { HuntScenario } from './scenarios/scenario.ts';
 import type { StoreProfile } from './store-profile.ts';
 import type { WorkloadMix } from './workload-rotation.ts';

@@ -1,7 +1,7 @@
 import type { SeededRandomGenerator } from '../../lib/prng.ts';
-import type { ReplayOptions } from '../run/replay-file.ts';
+import type { ReplayOptions } from '../../plan/replay-file.ts';
 import type { DrawnRounds } from './round-chain.ts';
-import { isKill, isPartition, isPause } from './schedules.ts';
+import { isKill, isPause } from './schedules.ts';
 import type { ClusterChoice, SearchSpace } from './space.ts';
 import type { StoreProfile } from './store-profile.ts';
 import { chooseContendedLoad, drawKeyOperations, drawLoad } from './trial-load.ts';
@@ -9,6 +9,7 @@ import { drawSettings } from './trial-settings.ts';
 import { durationForFaults } from './trial.ts';
 import type { TurnKey, Turns } from './turns.ts';
 import { hasMarkers, type WorkloadMix } from './workload-rotation.ts';
+import { isPartition } from '../../plan/faults/drawable-faults.ts';
 
 /** The choices for a trial from which its options follow. */
 export interface TrialDraft {

@@ -1,10 +1,10 @@
 import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import { chooseLargeShare } from '../../targets/large-values/sender.ts';
-import { splitSetting } from '../run/flag-values.ts';
-import { isWorkloadSetting } from '../run/load-flags.ts';
-import { readLocalRelease } from '../run/named-version.ts';
-import type { RunConfig } from '../run/options.ts';
-import type { ReplayOptions } from '../run/replay-file.ts';
+import { splitSetting } from '../../plan/flags/flag-values.ts';
+import { isWorkloadSetting } from '../../plan/flags/load-flags.ts';
+import { readLocalRelease } from '../../plan/named-version.ts';
+import type { RunConfig } from '../../plan/run-config.ts';
+import type { ReplayOptions } from '../../plan/replay-file.ts';
 import type { DrawnRounds } from './round-chain.ts';
 import type { WorkloadChoice } from './space.ts';
 import type { TurnKey, Turns } from './turns.ts';

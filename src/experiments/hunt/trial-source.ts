@@ -5,7 +5,7 @@ import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
 import { parseClusterLog } from '../../results/cluster-log.ts';
 import { readRunSites } from '../../results/storage-coverage.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
-import type { ReplayOptions } from '../run/replay-file.ts';
+import type { ReplayOptions } from '../../plan/replay-file.ts';
 import { describeMeans, dropExcusingFaults, type MeansOptions } from './means.ts';
 import { listPerformedTurns, listPlannedTurns } from './performed-turns.ts';
 import { chainRounds, type DrawnRounds } from './round-chain.ts';

@@ -8,21 +8,17 @@ import { listRunDirectories, type LoadedRunDirectory } from '../../report/index.
 import type { RunJson } from '../../report/json.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
-import {
-  type FailureKind,
-  type NamedFailure,
-  nameFailures,
-  readOptionalRunRecord,
-} from '../outcome/failure-name.ts';
+import { type NamedFailure, nameFailures, readOptionalRunRecord } from '../outcome/failure-name.ts';
 import type { RunOutcome } from '../outcome/outcome.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import { explainFirstError, runInChildProcess } from '../run/child-run.ts';
-import { alignForConvergence } from '../run/convergence-flags.ts';
-import { listWorkloadNames } from '../run/options.ts';
-import type { ReplayOptions } from '../run/replay-file.ts';
+import { alignForConvergence } from '../../plan/flags/convergence-flags.ts';
+import { listWorkloadNames } from '../../plan/run-config.ts';
+import type { ReplayOptions } from '../../plan/replay-file.ts';
 import type { TrialFault } from './schedules.ts';
 import { uncoverStall } from '../outcome/outage.ts';
+import type { FailureKind } from '../../results/finding.ts';
 
 /** A history that needs longer is skipped, because further trials are worth more. */
 const TRIAL_CHECKER_BUDGET = '15s,2GiB';

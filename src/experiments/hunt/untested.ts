@@ -2,9 +2,9 @@ import { workloads } from '../../../workloads/index.ts';
 import { findWorkloadMismatch } from '../../targets/workload-compatibility.ts';
 import type { Nemesis } from '../../contracts/nemesis.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { STARTABLE_CLUSTERS } from '../run/cluster-kinds/index.ts';
-import { adaptKindToTarget } from '../run/cluster-kinds/local.ts';
-import { listDrawableFaults, listSurvivedFaults } from './drawable-faults.ts';
+import { STARTABLE_CLUSTERS } from '../../plan/cluster-kinds/index.ts';
+import { adaptKindToTarget } from '../../plan/cluster-kinds/local.ts';
+import { listDrawableFaults, listSurvivedFaults } from '../../plan/faults/drawable-faults.ts';
 import type { UntestedFault } from './result.ts';
 import type { ClusterChoice, SearchSpace } from './space.ts';
 

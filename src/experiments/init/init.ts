@@ -6,7 +6,7 @@ import { findConfigs } from '../nightly/config/read.ts';
 import { stringifyOptions } from '../nightly/combinations.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import { requireOneOf } from '../run/flag-values.ts';
+import { requireOneOf } from '../../plan/flags/flag-values.ts';
 import {
   computeBudgetMinutes,
   generateConfigFile,
@@ -16,7 +16,7 @@ import { guessBuildCommand, listWorkflowNeeds } from './project.ts';
 import { TARGET_MODULE_FILE_NAME } from './suite.ts';
 import { type CiService, CI_WORKFLOW_TEMPLATES } from './workflow.ts';
 import { type ExperimentControl, type ExperimentResult, sendNote, sendText } from '../control.ts';
-import { STARTABLE_CLUSTERS } from '../run/cluster-kinds/index.ts';
+import { STARTABLE_CLUSTERS } from '../../plan/cluster-kinds/index.ts';
 import { optionsToArgs } from '../../lib/options/command-line.ts';
 import { type InitFlags, needsDocker, setUpExistingTarget, setUpNewTarget } from './setup.ts';
 

@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { usageError } from '../../lib/failure-message.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { splitVersion } from '../../targets/install/catalog.ts';
-import { listServerTargets, loadServers } from '../run/service/servers.ts';
-import { requireOneOf } from '../run/flag-values.ts';
+import { listServerTargets, loadServers } from '../../plan/service/servers.ts';
+import { requireOneOf } from '../../plan/flags/flag-values.ts';
 
 const SCHEMA_FILE = './schema.sql';
 

@@ -14,7 +14,7 @@ import { parseUsesFlag } from './servers.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { isTargetFileSpecifier } from '../../targets/file/load.ts';
 import { findInCatalog, splitVersion } from '../../targets/install/catalog.ts';
-import { readRunConfig } from '../run/options.ts';
+import { readRunConfig } from '../../plan/run-config.ts';
 import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
 import { generateTargetFile } from './target-file.ts';
 import { type ExperimentControl, sendText } from '../control.ts';

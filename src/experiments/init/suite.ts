@@ -1,11 +1,11 @@
 import { usageError } from '../../lib/failure-message.ts';
 import { listPlaceholders, namesPeers, requireSeparatePorts } from '../../targets/start-command.ts';
-import { readComposeFlags } from '../run/compose-flags.ts';
-import { NODE_COUNT_MAX } from '../run/endpoints-flag.ts';
-import { parseIntegerFlag, requireOneOf } from '../run/flag-values.ts';
+import { readComposeFlags } from '../../plan/flags/compose-flags.ts';
+import { NODE_COUNT_MAX } from '../../plan/flags/endpoints-flag.ts';
+import { parseIntegerFlag, requireOneOf } from '../../plan/flags/flag-values.ts';
 import type { StarterSuiteOptions } from './config-file.ts';
-import { STARTABLE_CLUSTERS } from '../run/cluster-kinds/index.ts';
-import { LOCAL_CLUSTER_KIND } from '../run/cluster-kinds/local.ts';
+import { STARTABLE_CLUSTERS } from '../../plan/cluster-kinds/index.ts';
+import { LOCAL_CLUSTER_KIND } from '../../plan/cluster-kinds/local.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
 
 export const TARGET_MODULE_FILE_NAME = 'gong-target.ts';

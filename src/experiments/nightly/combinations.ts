@@ -1,7 +1,7 @@
 import type { RunOptions, SuiteConfig, SuiteTarget } from './config/config.ts';
 import type { SimFlags } from '../sim/flags.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
-import { namesUserNodes } from '../run/cluster-kinds/index.ts';
+import { namesUserNodes } from '../../plan/cluster-kinds/index.ts';
 
 /** One combination of target, workload, faults and settings in a suite. */
 export interface Combination {

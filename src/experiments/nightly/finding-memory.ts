@@ -1,4 +1,3 @@
-import type { FindingIdentity } from '../outcome/recurrence.ts';
 import type { Combination } from './combinations.ts';
 import type { LoggedReplay, LoggedRun, NightlyLog, ReplayContent } from './log.ts';
 import { digestCombination, findReplayCombination } from './replays.ts';
@@ -9,6 +8,7 @@ import {
   type TrackedFinding,
   trackFindings,
 } from './tracked-findings.ts';
+import type { FindingIdentity } from '../../results/finding.ts';
 
 type Failure = Partial<FindingIdentity> & Pick<LoggedRun, 'scope'>;
 

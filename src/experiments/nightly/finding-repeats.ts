@@ -22,7 +22,7 @@ import {
 import { durationForFaults } from '../hunt/trial.ts';
 import { buildReportJson } from '../../report/index.ts';
 import { findViolatingOperations } from '../../results/verdict.ts';
-import { type FailureKind, readOptionalRunRecord } from '../outcome/failure-name.ts';
+import { readOptionalRunRecord } from '../outcome/failure-name.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 import { kindToReproduce } from '../outcome/recurrence.ts';
 import { listDecidingRuns } from './findings.ts';
@@ -31,11 +31,12 @@ import { assessRun } from './run-facts.ts';
 import type { NightlyRunJob } from './job.ts';
 import { listOptionsIn, pickOptions, replaceFaults } from '../../lib/options/values.ts';
 import { formatCommand } from '../../lib/options/command-line.ts';
-import { alignForConvergence } from '../run/convergence-flags.ts';
-import { findMaelstromWorkload } from '../run/maelstrom-flags.ts';
-import { addReplayOptions } from '../run/replay-file.ts';
+import { alignForConvergence } from '../../plan/flags/convergence-flags.ts';
+import { findMaelstromWorkload } from '../../plan/flags/maelstrom-flags.ts';
+import { addReplayOptions } from '../../plan/replay-file.ts';
 import { parseDuration, SECOND } from '../../lib/duration.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
+import type { FailureKind } from '../../results/finding.ts';
 
 /** The history and the cluster log record the same fault within this time of each other. */
 const FAULT_START_TOLERANCE_NS = 1_000_000_000;

@@ -1,13 +1,13 @@
 import { shellQuote } from '../../lib/text.ts';
 import { countPassesToConfirm, estimateSeconds, MEASUREMENT_RUNS } from '../hunt/reproduce.ts';
 import type { ReproductionCounts } from '../hunt/shrink.ts';
-import type { Shard } from '../sweep/matrix.ts';
 import { type Bisection, planBisection } from './bisection.ts';
 import type { Combination } from './combinations.ts';
 import { isCommitId } from './commit.ts';
 import { hasTestedStore, type LoggedRun } from './log.ts';
 import { findReplayCombination, isOfShard, writeTrackedReplay } from './replays.ts';
 import type { NightAndCommit, TrackedFinding } from './tracked-findings.ts';
+import type { Shard } from '../../lib/shard.ts';
 
 export interface ReproductionCommand extends ReproductionCounts {
   readonly command: string;

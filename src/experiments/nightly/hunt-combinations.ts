@@ -1,7 +1,7 @@
 import { listOptionsAffecting, omitOptions } from '../../lib/options/values.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { prepareHunt } from '../hunt/prepare.ts';
-import { namesRunningCluster } from '../run/endpoints-flag.ts';
+import { namesRunningCluster } from '../../plan/flags/endpoints-flag.ts';
 import { type Combination, nameScope } from './combinations.ts';
 import type { SuiteConfig } from './config/config.ts';
 import { toHuntChoices } from './hunt-job.ts';

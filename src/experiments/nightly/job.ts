@@ -1,8 +1,8 @@
 import type { TrialSourceOptions } from '../hunt/trial-source.ts';
-import type { FindingIdentity } from '../outcome/recurrence.ts';
 import type { CombinationOptions } from './combinations.ts';
 import type { ReplayContent } from './log.ts';
 import type { RunIntent, RunLogFields } from './run-facts.ts';
+import type { FindingIdentity } from '../../results/finding.ts';
 
 export interface NightlyRunJob extends RunIntent {
   readonly seed: string;

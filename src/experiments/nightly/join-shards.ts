@@ -11,7 +11,7 @@ import {
   withWorstExitCode,
 } from './result.ts';
 import { defined } from '../../lib/assert.ts';
-import type { Shard } from '../sweep/matrix.ts';
+import type { Shard } from '../../lib/shard.ts';
 
 /**
  * Combines shards into the result that a single machine would have reported.

@@ -11,11 +11,12 @@ import type { TrialCounts } from '../hunt/result.ts';
 import type { TrialFault } from '../hunt/schedules.ts';
 import type { FaultSubset, ReproductionCounts } from '../hunt/shrink.ts';
 import type { TurnRecord } from '../hunt/turn-record.ts';
-import type { ReplayFile } from '../run/replay-file.ts';
+import type { ReplayFile } from '../../plan/replay-file.ts';
 import type { Commit } from './commit.ts';
-import type { FailureKind, NamedFailure } from '../outcome/failure-name.ts';
+import type { NamedFailure } from '../outcome/failure-name.ts';
 import type { Recurrence } from '../outcome/recurrence.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
+import type { FailureKind } from '../../results/finding.ts';
 
 const STORE_UNTESTED_EXIT_CODES: ReadonlySet<number | null> = new Set([
   null,

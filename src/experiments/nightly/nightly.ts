@@ -6,13 +6,13 @@ import { parseRetention } from './remove-old.ts';
 import { sendNightlyResult } from './save.ts';
 import { readSuite, toRunFlags } from './suite.ts';
 import { runNightlySuite } from './run-nightly.ts';
-import { refuseDataLossInSeries } from '../run/data-loss.ts';
-import { namesRunningCluster } from '../run/endpoints-flag.ts';
-import { sendRemainingKeys, sendSeriesWrites } from '../run/footprint.ts';
-import { readRunConfig } from '../run/options.ts';
-import { parseShard, type Shard } from '../sweep/matrix.ts';
+import { refuseDataLossInSeries } from '../guards/data-loss.ts';
+import { namesRunningCluster } from '../../plan/flags/endpoints-flag.ts';
+import { sendRemainingKeys, sendSeriesWrites } from '../guards/footprint.ts';
+import { readRunConfig } from '../../plan/run-config.ts';
 import type { NightlyResult } from './result.ts';
 import { type ExperimentControl, type ExperimentResult, sendNote, sendText } from '../control.ts';
+import { parseShard, type Shard } from '../../lib/shard.ts';
 
 export interface NightlyFlags {
   readonly config?: string;

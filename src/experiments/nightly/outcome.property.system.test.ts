@@ -10,12 +10,12 @@ import { outcomeLines } from '../outcome/render.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { startOrResumeNightly } from './run-nightly.ts';
 import { mergeShards } from './merge-shards.ts';
-import type { Shard } from '../sweep/matrix.ts';
 import type { NightlyRunJob } from './job.ts';
 import type { JobRunner } from './run-job.ts';
 import { type SavedNightlyRun, sendNightlyResult } from './save.ts';
 import { listResults } from '../browse/catalog.ts';
 import { recordEvents } from '../../dev/testing/events.ts';
+import type { Shard } from '../../lib/shard.ts';
 
 /** The documented order of exit codes, written out so that the oracle shares no code with Gong. */
 const ORDER = [1, 6, 70, 130, 143, 75, 64, 5, 2, 3, 4, 0];

@@ -3,11 +3,11 @@ import path from 'node:path';
 import { omitOptions } from '../../lib/options/values.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 import { countPassesToConfirm, MEASUREMENT_RUNS } from '../hunt/reproduce.ts';
-import type { Shard } from '../sweep/matrix.ts';
 import type { Combination } from './combinations.ts';
 import type { NightlyRunJob } from './job.ts';
 import type { LoggedRun } from './log.ts';
 import type { TrackedFinding } from './tracked-findings.ts';
+import type { Shard } from '../../lib/shard.ts';
 
 /** A nightly run gives up a replay after this many runs that neither passed nor showed its finding. */
 const UNDECIDED_RUNS_MAX = 3;

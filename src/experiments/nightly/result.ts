@@ -1,4 +1,3 @@
-import type { Shard } from '../sweep/matrix.ts';
 import type { Commit } from './commit.ts';
 import type {
   AbsentFinding,
@@ -23,6 +22,7 @@ import {
 } from '../outcome/outcome.ts';
 import { decideNightlyOutcome, abandonedTargetReasons } from './outcome.ts';
 import { evaluateSelfTests, type SelfTestResults } from './self-test-results.ts';
+import type { Shard } from '../../lib/shard.ts';
 
 /** The output of `gong nightly --json` and the contents of `night.json`. */
 export interface NightlyResult extends OverallOutcome, SelfTestResults {

@@ -6,17 +6,13 @@ import { type ClusterEvent, readClusterLog } from '../../results/cluster-log.ts'
 import { readRunSites } from '../../results/storage-coverage.ts';
 import { countInjectedFaults } from '../hunt/coverage.ts';
 import { listClusterStates, measureFailoverNs } from '../hunt/states.ts';
-import {
-  type FailureKind,
-  type NamedFailure,
-  nameFailures,
-  readOptionalRunRecord,
-} from '../outcome/failure-name.ts';
+import { type NamedFailure, nameFailures, readOptionalRunRecord } from '../outcome/failure-name.ts';
 import { judgeRepeat, kindToReproduce } from '../outcome/recurrence.ts';
 import { type RunExitAndAnomalies, summarizeRun } from '../outcome/summarize-run.ts';
 import { type ChildRunResult, explainFirstError } from '../run/child-run.ts';
 import { findFinalOutage, uncoverStall } from '../outcome/outage.ts';
 import { isRetryableExit } from '../outcome/outcome.ts';
+import type { FailureKind } from '../../results/finding.ts';
 
 export interface RunIntent {
   readonly cell: Combination;

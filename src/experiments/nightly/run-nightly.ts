@@ -7,7 +7,7 @@ import { selectSuiteLines } from './tracked-findings.ts';
 import { type Combination, selectShard } from './combinations.ts';
 import { NightlyLog, type NightlyStartOrEndEntry } from './log.ts';
 import { exitCodeOf, formatErrorForTerminal } from '../../lib/failure-message.ts';
-import { lockFolder } from '../run/lock.ts';
+import { lockFolder } from '../outcome/lock.ts';
 import {
   addFailureReasons,
   makeInfraFailureReason,
@@ -31,12 +31,12 @@ import { gongRevision } from '../run/revision.ts';
 import { takeWebhookFromEnv } from './digest.ts';
 import { makeDirectory } from '../../report/failure/files.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { readRunConfig } from '../run/options.ts';
+import { readRunConfig } from '../../plan/run-config.ts';
 import { digestInputs } from '../sweep/inputs.ts';
-import type { Shard } from '../sweep/matrix.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
 import { type ExperimentControl, sendStart } from '../control.ts';
 import { interruptExit } from '../../lib/exit-codes.ts';
+import type { Shard } from '../../lib/shard.ts';
 
 /** The same command resumes an unfinished nightly run within this time. */
 const RESUME_WINDOW_MS = 24 * 3600 * 1000;

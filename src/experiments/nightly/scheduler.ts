@@ -16,7 +16,6 @@ import { nextSeedRange, simulationOptions } from './simulated-runs.ts';
 import { estimateRunSeconds } from './suite.ts';
 import { FindingMemory } from './finding-memory.ts';
 import { describeTrialCounts } from '../hunt/text.ts';
-import type { Shard } from '../sweep/matrix.ts';
 import type { Commit } from './commit.ts';
 import {
   chooseHuntSlice,
@@ -32,6 +31,7 @@ import { escapeToOneLine } from '../../lib/one-line.ts';
 import { olderSegmentOf } from '../../results/message-log.ts';
 import { runPaths } from '../../results/paths.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
+import type { Shard } from '../../lib/shard.ts';
 
 /** The maximum share of the budget for reproducing findings. */
 const REPRODUCTION_BUDGET_SHARE = 0.6;

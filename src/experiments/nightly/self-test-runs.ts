@@ -1,6 +1,5 @@
 import type { Workload } from '../../contracts/workload.ts';
-import { listDrawableFaults } from '../hunt/drawable-faults.ts';
-import type { DrawableFault } from '../hunt/schedules.ts';
+import { listDrawableFaults, type DrawableFault } from '../../plan/faults/drawable-faults.ts';
 import { type Combination, isReferenceTarget, type CombinationOptions } from './combinations.ts';
 import type { LoggedRun } from './log.ts';
 import { selfTestSeedRange } from './simulated.ts';
@@ -11,7 +10,7 @@ import {
   WRITE_FUNCTIONS,
 } from '../../targets/client-bugs.ts';
 import { isModulePath } from '../../lib/module-path.ts';
-import type { RunConfig } from '../run/options.ts';
+import type { RunConfig } from '../../plan/run-config.ts';
 
 /** A self-test run: one combination of the suite with a planted bug that the run must detect. */
 export interface PlantedBugRunSpec {

@@ -19,14 +19,14 @@ import {
 import { SIMULATED_WORKLOADS } from '../../sim/search/workloads.ts';
 import { namedWorkloads } from '../../../workloads/index.ts';
 import { listHuntCombinations } from './hunt-combinations.ts';
-import { DEFAULT_SURVIVED_FAULTS } from '../run/system.ts';
-import { loadExpectFlagFile } from '../run/expectations.ts';
+import { DEFAULT_SURVIVED_FAULTS } from '../../plan/system.ts';
+import { loadExpectFlagFile } from '../../plan/expectations.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { parseDurationFlag, requireOneOf } from '../run/flag-values.ts';
-import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
+import { parseDurationFlag, requireOneOf } from '../../plan/flags/flag-values.ts';
+import { readRunConfig, type RunConfig, type RunFlags } from '../../plan/run-config.ts';
 import { listApplicablePlantedBugs, listSimulatedBugs } from './self-test-runs.ts';
 import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
-import { addReplayOptions } from '../run/replay-file.ts';
+import { addReplayOptions } from '../../plan/replay-file.ts';
 
 /** The configuration that applies if there is no configuration file. */
 const DEFAULT_CONFIG: GongConfig = { suites: { nightly: {} } };

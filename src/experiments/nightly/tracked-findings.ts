@@ -2,10 +2,11 @@
 import { EXIT } from '../../lib/exit-codes.ts';
 import { countPassesToConfirm } from '../hunt/reproduce.ts';
 import type { ReproductionCounts } from '../hunt/shrink.ts';
-import { type FindingIdentity, isSameFinding } from '../outcome/recurrence.ts';
+import { isSameFinding } from '../outcome/recurrence.ts';
 import type { Commit } from './commit.ts';
 import { listDecidingRuns } from './findings.ts';
 import type { LoggedReplay, LoggedRun, NightlyLog } from './log.ts';
+import type { FindingIdentity } from '../../results/finding.ts';
 
 /** A replay that has never failed is given up after this many passes. */
 const UNMEASURED_PASSES_MAX = 30;

@@ -17,6 +17,7 @@ import { describeFailurePlace } from '../../report/text/storage.ts';
 import type { FindingDiagnosis } from '../../results/diagnosis.ts';
 import { nodeLogPath } from '../../results/paths.ts';
 import { type RunExitAndAnomalies, summarizeRun } from './summarize-run.ts';
+import type { FailureKind } from '../../results/finding.ts';
 
 export const CRASH_FINDING = 'a node crashed';
 const FATAL_LINE_LENGTH_MAX = 120;
@@ -44,8 +45,6 @@ const FINDING_NAMES: Partial<Record<ClusterFinding['check'], string>> = {
   'no-progress': 'no progress',
   'data-vanished': 'loses all data',
 };
-
-export type FailureKind = AnomalyKind | ClusterFinding['check'] | 'crash' | `invariant:${string}`;
 
 export interface NamedFailure {
   readonly kind: FailureKind;

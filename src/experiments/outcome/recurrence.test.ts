@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import type { FailureKind, NamedFailure } from './failure-name.ts';
+import type { NamedFailure } from './failure-name.ts';
 import { judgeRepeat, kindToReproduce, type Recurrence } from './recurrence.ts';
+import type { FailureKind } from '../../results/finding.ts';
 
 const named = (kinds: readonly FailureKind[]): readonly NamedFailure[] =>
   kinds.map((kind) => ({ kind, exit: 1, finding: kind }));

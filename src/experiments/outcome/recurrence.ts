@@ -1,5 +1,6 @@
 import { ANOMALY_KINDS, type AnomalyKind } from '../../contracts/anomaly.ts';
-import { CRASH_FINDING, type FailureKind, type NamedFailure } from './failure-name.ts';
+import { CRASH_FINDING, type NamedFailure } from './failure-name.ts';
+import type { FailureKind, FindingIdentity } from '../../results/finding.ts';
 
 /** The possible causes of each symptom. One defect can appear as either in different runs. */
 export const CAUSES_BY_SYMPTOM: Partial<Record<FailureKind, readonly AnomalyKind[]>> = {
@@ -9,12 +10,6 @@ export const CAUSES_BY_SYMPTOM: Partial<Record<FailureKind, readonly AnomalyKind
 
 /** Whether a repeat showed its finding again, only a finding of another kind, or neither. */
 export type Recurrence = 'recurred' | 'other-finding' | 'absent';
-
-/** The name of a finding, and its kind. Older logs and replay files lack the kind. */
-export interface FindingIdentity {
-  readonly finding: string;
-  readonly kind?: FailureKind | undefined;
-}
 
 /** Violations are the same finding in any workload. Crashes must have the same fatal line. */
 export function isSameFinding(one: FindingIdentity, other: FindingIdentity): boolean {

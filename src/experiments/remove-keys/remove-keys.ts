@@ -17,8 +17,8 @@ import {
   sendResult,
   sendText,
 } from '../control.ts';
-import { acceptEndpoints, readEndpoints } from '../run/endpoints-flag.ts';
-import { formatCommands } from '../run/full-store.ts';
+import { acceptEndpoints, readEndpoints } from '../../plan/flags/endpoints-flag.ts';
+import { formatCommands } from '../guards/full-store.ts';
 import { findStoredRuns, type StoredRun } from './stored-runs.ts';
 
 /** One request may delete millions of keys. */

@@ -13,7 +13,7 @@ import { type Manifest, readManifest, writeManifest } from '../../results/manife
 import type { RunPaths } from '../../results/paths.ts';
 import { SCRIPTED_BENCH_ARGS, scriptRepetitions } from '../bench/testing/scripted-repetitions.ts';
 import { analyzeRun } from './analyze.ts';
-import { readRunConfig, type RunFlags } from './options.ts';
+import { readRunConfig, type RunFlags } from '../../plan/run-config.ts';
 import { performRun } from './run.ts';
 
 /** Analyzes the files of a directory as if a run had just recorded them. */

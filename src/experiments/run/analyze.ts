@@ -23,11 +23,15 @@ import { readManifest, writeManifest } from '../../results/manifest.ts';
 import { toStoredVerdict } from '../../results/nothing-proved.ts';
 import type { TestedProgram } from '../../results/program.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import { documentedAnomalies } from './documented-anomalies.ts';
-import { excuseKnownViolations, formatUtcDate, type KnownViolationsFile } from './expectations.ts';
+import { documentedAnomalies } from '../../plan/documented-anomalies.ts';
+import {
+  excuseKnownViolations,
+  formatUtcDate,
+  type KnownViolationsFile,
+} from '../../plan/expectations.ts';
 import type { RecordedRun, RunContext } from './record.ts';
-import { checkCatchUpGate } from './lag-measurement.ts';
-import { suggestReplicasFlag } from './replicas.ts';
+import { checkCatchUpGate } from '../../plan/lag-measurement.ts';
+import { suggestReplicasFlag } from '../../plan/replicas.ts';
 import { checkProbeWrites } from '../../harness/gates/probe-writes.ts';
 import { sendNote } from '../control.ts';
 import { decideExcuses } from '../../results/excuses.ts';

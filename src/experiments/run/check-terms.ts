@@ -4,7 +4,7 @@ import path from 'node:path';
 import type { ConsistencyPromise } from '../../contracts/target.ts';
 import { isModulePath } from '../../lib/module-path.ts';
 import type { CheckTerms } from '../../results/manifest.ts';
-import type { RunConfig } from './options.ts';
+import type { RunConfig } from '../../plan/run-config.ts';
 
 /** An import, or any call with the path of a module or JSON file, as with `createRequire` or `new URL`. */
 const RELATIVE_IMPORT_PATTERN =

@@ -1,8 +1,8 @@
 import { statSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { addImpliedOptions } from './implied-options.ts';
-import { isWorkloadSetting } from './load-flags.ts';
-import { readReplayFile } from './replay-file.ts';
+import { addImpliedOptions } from '../../plan/implied-options.ts';
+import { isWorkloadSetting } from '../../plan/flags/load-flags.ts';
+import { readReplayFile } from '../../plan/replay-file.ts';
 import {
   type GivenOptions,
   OPTION_NAMES,
@@ -14,7 +14,7 @@ import {
 import { flagOfOption } from '../../lib/options/command-line.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { digestCheckTerms, listWorkloadFiles } from './check-terms.ts';
-import { listWorkloadNames, readRunConfig } from './options.ts';
+import { listWorkloadNames, readRunConfig } from '../../plan/run-config.ts';
 
 /** The other options cannot hide a failure other than by fixing it. */
 const TEST_OPTIONS = listOptionsAffecting('setup', 'load', 'faults', 'checks');

@@ -6,16 +6,16 @@ import {
   readManifest,
   writeManifest,
 } from '../../results/manifest.ts';
-import { documentedAnomalies } from './documented-anomalies.ts';
-import { recordFootprint } from './footprint.ts';
+import { documentedAnomalies } from '../../plan/documented-anomalies.ts';
+import { recordFootprint } from '../guards/footprint.ts';
 import { gongRevision } from './revision.ts';
-import { formatWorkloadNames, type RunConfig, type RunFlags } from './options.ts';
+import { formatWorkloadNames, type RunConfig, type RunFlags } from '../../plan/run-config.ts';
 import { collectEffectiveSettings, collectTargetSettings } from './recorded-settings.ts';
 import { locateProgram } from './tested-program.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
 import { parseStoredArgs } from '../../lib/options/command-line.ts';
 import { digestCheckTerms } from './check-terms.ts';
-import { findClientIsolation } from './isolation-flag.ts';
+import { findClientIsolation } from '../../plan/flags/isolation-flag.ts';
 
 export interface ManifestInputs {
   readonly flags: RunFlags;

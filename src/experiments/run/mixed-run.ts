@@ -9,9 +9,9 @@ import { locateWorkload } from '../../results/workloads.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import type { ExperimentEvent } from '../control.ts';
 import { type AnalyzedRun, analyzeRun } from './analyze.ts';
-import type { KnownViolationsFile } from './expectations.ts';
+import type { KnownViolationsFile } from '../../plan/expectations.ts';
 import { buildManifest, type ManifestInputs } from './manifest.ts';
-import type { RunConfig } from './options.ts';
+import type { RunConfig } from '../../plan/run-config.ts';
 import { publishRun } from './publish.ts';
 import type { RecordedRun, RunContext } from './record.ts';
 

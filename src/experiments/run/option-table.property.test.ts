@@ -12,7 +12,7 @@ import { expandSuite } from '../nightly/combinations.ts';
 import { readConfig } from '../nightly/config/read.ts';
 import { readSuite } from '../nightly/suite.ts';
 import { buildManifest } from './manifest.ts';
-import { readRunConfig } from './options.ts';
+import { readRunConfig } from '../../plan/run-config.ts';
 import {
   type GivenOptions,
   type OptionName,
@@ -28,7 +28,7 @@ import {
   optionsToArgs,
   formatCommand,
 } from '../../lib/options/command-line.ts';
-import { addReplayOptions } from './replay-file.ts';
+import { addReplayOptions } from '../../plan/replay-file.ts';
 import { resolveRunFlags } from './run.ts';
 
 const directory = mkdtempSync(path.join(tmpdir(), 'gong-options-'));

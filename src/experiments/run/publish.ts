@@ -8,12 +8,12 @@ import { type RunPaths, runPaths } from '../../results/paths.ts';
 import { RunLog } from '../../results/run-log.ts';
 import { type ExperimentControl, sendNote, sendResult } from '../control.ts';
 import type { AnalyzedRun } from './analyze.ts';
-import { describeRemainingKeys, hasOperations, recordFootprint } from './footprint.ts';
-import { formatWorkloadNames } from './options.ts';
+import { describeRemainingKeys, hasOperations, recordFootprint } from '../guards/footprint.ts';
+import { formatWorkloadNames } from '../../plan/run-config.ts';
 import type { RunContext } from './record.ts';
 import { saveReports } from './save.ts';
 import { describeRunInFull, type RunEnding, sendRunEnding, sendRunSummary } from './summary.ts';
-import { describeDocumentedAnomalies } from './system.ts';
+import { describeDocumentedAnomalies } from '../../plan/system.ts';
 import { nameAppliedExcuse } from '../../results/excuses.ts';
 
 /** The nodes' archived data is deleted after these exit codes. Only a failed run needs it. */

@@ -1,8 +1,8 @@
 import type { Manifest } from '../../results/manifest.ts';
 import { workloads } from '../../../workloads/index.ts';
 import { TARGETS } from '../../targets/index.ts';
-import { listEndpointVariables } from './endpoints-flag.ts';
-import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
+import { listEndpointVariables } from '../../plan/flags/endpoints-flag.ts';
+import { readRunConfig, type RunConfig, type RunFlags } from '../../plan/run-config.ts';
 import {
   type OptionName,
   DEFAULT_RUN_FLAGS,

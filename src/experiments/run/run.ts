@@ -19,11 +19,11 @@ import {
   sendProgress,
 } from '../control.ts';
 import { analyzeRun } from './analyze.ts';
-import { loadExpectFlagFile } from './expectations.ts';
-import { recordFootprint } from './footprint.ts';
-import { forecastHistorySize } from './forecast.ts';
+import { loadExpectFlagFile } from '../../plan/expectations.ts';
+import { recordFootprint } from '../guards/footprint.ts';
+import { forecastHistorySize } from '../guards/forecast.ts';
 import { buildManifest, type ManifestInputs } from './manifest.ts';
-import { combineWorkloads, readWorkloadList } from './mixed-config.ts';
+import { combineWorkloads, readWorkloadList } from '../../plan/mixed-config.ts';
 import { analyzeWorkloads, createWorkloadDirectories } from './mixed-run.ts';
 import { RetainedNodeData } from './node-data.ts';
 import {
@@ -33,10 +33,10 @@ import {
   type RunConfig,
   type RunFlags,
   tuneForMeasurement,
-} from './options.ts';
+} from '../../plan/run-config.ts';
 import { publishRun } from './publish.ts';
 import { recordRun, type RunContext, type RunHooks } from './record.ts';
-import { adoptServerReportedSettings } from './server-settings.ts';
+import { adoptServerReportedSettings } from '../../plan/server-settings.ts';
 import { describePlan, formatPlantedBugWarning } from './text.ts';
 import { makeRunView } from './view.ts';
 import type { ReadMeasurements } from '../../analysis/checks/reads.ts';

@@ -11,11 +11,10 @@ import { listEffects } from '../../contracts/fault-effects.ts';
 import type { Nemesis, PlannedFault } from '../../contracts/nemesis.ts';
 import { findShape } from '../../harness/faults/selection.ts';
 import { assignRoles, CLIENTS_ROLE } from '../../lib/roles.ts';
-import { UserError } from '../../lib/user-error.ts';
-import type { LaunchContext } from './cluster-kinds/kind.ts';
-import { mayEraseNodes } from './custom-controls.ts';
-import { refuseDataLoss } from './data-loss.ts';
-import type { RunConfig } from './options.ts';
+import type { LaunchContext } from '../../plan/cluster-kinds/kind.ts';
+import { mayEraseNodes } from '../../plan/user-code/custom-controls.ts';
+import { refuseDataLoss } from '../guards/data-loss.ts';
+import type { RunConfig } from '../../plan/run-config.ts';
 import { withInstanceRestarts } from '../../clusters/service/instance-restarter.ts';
 
 export interface StartClusterOptions extends Omit<LaunchContext, 'faults' | 'uses'> {
@@ -107,16 +106,4 @@ export async function prepareVersions(
   for (const version of versions === undefined ? [] : [versions.older, versions.newer]) {
     await target.versions?.prepare?.(version, { signal, onProgress: (line) => print(`${line}\n`) });
   }
-}
-
-/** Returns the error for `--endpoints` nodes that stopped responding and did not recover. */
-export function nodesUnreachableError(silentNodes: readonly string[]): UserError {
-  const who = silentNodes.length === 0 ? 'the cluster' : silentNodes.join(', ');
-  return new UserError({
-    kind: 'infrastructure',
-    code: 'GONG-E155',
-    what: `${who} no longer responded at the end of the run`,
-    why: 'Gong does not manage these nodes, and it healed every fault that it injected',
-    fix: 'check why the nodes went down; the history recorded until then was still checked',
-  });
 }

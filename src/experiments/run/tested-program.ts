@@ -8,7 +8,7 @@ import { requireProgram } from '../../targets/install/find.ts';
 import { readManifest, updateManifest } from '../../results/manifest.ts';
 import type { TestedProgram } from '../../results/program.ts';
 import { locateEtcd } from '../../targets/etcd/launch.ts';
-import type { RunConfig } from './options.ts';
+import type { RunConfig } from '../../plan/run-config.ts';
 
 const VERSION_TIMEOUT_NS = 5 * SECOND;
 const VERSION_CHARS_MAX = 100;

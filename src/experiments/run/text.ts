@@ -4,17 +4,17 @@ import type { RunProgress } from '../../harness/progress.ts';
 import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import { formatRunCommand, formatVictims, withoutDefectFlag } from '../../report/index.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
-import { describeWrites } from './footprint.ts';
-import type { RunConfig } from './options.ts';
+import { describeWrites } from '../guards/footprint.ts';
+import type { RunConfig } from '../../plan/run-config.ts';
 import { listRunWarnings } from './warnings.ts';
-import { readsSettingsAfterStart, describeDocumentedAnomalies } from './system.ts';
+import { readsSettingsAfterStart, describeDocumentedAnomalies } from '../../plan/system.ts';
 import { RUN_OPTIONS } from '../../lib/options/table.ts';
 import type { RunFlags } from '../../lib/options/values.ts';
 import { plural } from '../../lib/text.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { describeAuditOmission } from '../../report/text/audit.ts';
 import { formatTable } from '../../report/text/table.ts';
-import { describeRoundTrips } from './round-trips.ts';
+import { describeRoundTrips } from '../../plan/flags/round-trips.ts';
 
 /** A longer fault list is summarized, so that the plan fits on one screen. */
 const LISTED_FAULTS_MAX = 20;

@@ -3,7 +3,7 @@ import { EXIT, interruptExit } from '../../lib/exit-codes.ts';
 import { plural } from '../../lib/text.ts';
 import { buildReportJson, exitCodeName } from '../../report/index.ts';
 import { classifyRunExit, type SearchRun, tolerateInconclusiveRuns } from '../outcome/run-class.ts';
-import { parseIntegerFlag } from './flag-values.ts';
+import { parseIntegerFlag } from '../../plan/flags/flag-values.ts';
 import { assessFix, findMeasuredReplay } from './fix-confirmation.ts';
 import {
   INTERRUPT_MESSAGE,

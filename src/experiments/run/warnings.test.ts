@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readRunConfig, type RunFlags } from './options.ts';
+import { readRunConfig, type RunFlags } from '../../plan/run-config.ts';
 import { listRunWarnings } from './warnings.ts';
 import { SAMPLE_PARSED_RUN_FLAGS } from '../../dev/testing/run-flags.ts';
 

@@ -3,8 +3,8 @@ import {
   hasFaultDuringMixedVersions,
 } from '../../../nemesis/version-steps.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { warnOfUncheckableLength } from './forecast.ts';
-import type { RunConfig } from './options.ts';
+import { warnOfUncheckableLength } from '../guards/forecast.ts';
+import type { RunConfig } from '../../plan/run-config.ts';
 
 /** A run with fewer operations is unlikely to find anything. */
 const USEFUL_OPERATIONS_MIN = 10;

@@ -6,7 +6,7 @@ import { TRACE_LEVELS } from '../../sim/trace/trace.ts';
 import type { SeedRange, SimCommandOptions, SimulationMode } from './plan.ts';
 import { readSimSchedule } from './schedule.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { parseDurationFlag, parseIntegerFlag, requireOneOf } from '../run/flag-values.ts';
+import { parseDurationFlag, parseIntegerFlag, requireOneOf } from '../../plan/flags/flag-values.ts';
 import { workloads } from '../../../workloads/index.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 

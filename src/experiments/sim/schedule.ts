@@ -18,7 +18,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { readTextFile } from '../../results/text-file.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { SIMULATED_CLUSTER_KIND } from '../run/cluster-kinds/simulated.ts';
+import { SIMULATED_CLUSTER_KIND } from '../../plan/cluster-kinds/simulated.ts';
 
 /** The seed that supplies the machines and clients for a schedule that has only faults. */
 const DEFAULT_SCENARIO_SEED = '1';

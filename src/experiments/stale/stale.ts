@@ -10,7 +10,7 @@ import { measureHistoryFile } from './measure-history.ts';
 import { collectReadingNotes } from './reading-notes.ts';
 import { EXIT, worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import type { RunFlags } from '../run/options.ts';
+import type { RunFlags } from '../../plan/run-config.ts';
 import {
   buildStalenessJson,
   formatStaleness,

@@ -6,11 +6,11 @@ import { buildSampleRequest } from '../../clusters/launch-request.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import { isExecutable, resolveExecutablePath } from '../../targets/install/command.ts';
 import { gongRevision } from '../run/revision.ts';
-import type { RunConfig } from '../run/options.ts';
+import type { RunConfig } from '../../plan/run-config.ts';
 import { locateProgram } from '../run/tested-program.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
 import { optionsToArgs } from '../../lib/options/command-line.ts';
-import { readYcsbProperties } from '../run/ycsb-properties.ts';
+import { readYcsbProperties } from '../../plan/flags/ycsb-properties.ts';
 
 /** The SHA-256 of each input that sweep results depend on besides the command line, by name. */
 export type InputDigests = Readonly<Record<string, string>>;

@@ -1,6 +1,6 @@
 import { makeRandom } from '../../lib/prng.ts';
 import { type NamedRunArgs, variantOfSetting } from '../compare/variants.ts';
-import { usageError } from '../../lib/failure-message.ts';
+import type { Shard } from '../../lib/shard.ts';
 
 /** One axis of a sweep: a setting, or the list of variants. */
 export interface SweepDimension {
@@ -59,18 +59,6 @@ export function listCombinations(
   );
 }
 
-/** One part of a sweep or suite. The index starts at 1. */
-export interface Shard {
-  readonly index: number;
-  readonly count: number;
-}
-
-/** Parses `2/4`. Returns undefined unless the text is `i/n` with i from 1 to n. */
-export function parseShard(text: string): Shard | undefined {
-  const [, index = NaN, count = NaN] = (/^(\d+)\/(\d+)$/.exec(text) ?? []).map(Number);
-  return index >= 1 && index <= count ? { index, count } : undefined;
-}
-
 /**
  * Returns the runs of one shard. Runs are dealt out in their shuffled order, so that the runs with
  * one value do not all go to the same machine.
@@ -80,15 +68,4 @@ export function selectShardRuns(
   { index, count }: Shard,
 ): readonly PlannedSweepRun[] {
   return runs.filter((_, position) => position % count === index - 1);
-}
-
-export function parseShardFlag(text: string): Shard {
-  const shard = parseShard(text);
-  if (shard !== undefined) return shard;
-  throw usageError({
-    code: 'GONG-E361',
-    what: `invalid --shard ${text}`,
-    why: '--shard takes i/n, where n is the number of shards and i is from 1 to n',
-    fix: 'for example --shard 1/4 on the first of four machines; gong merge combines the shards',
-  });
 }

@@ -13,17 +13,15 @@ import { recoverFinishedRuns } from './resume.ts';
 import { defined } from '../../lib/assert.ts';
 import { findShards, isSweepDirectory } from '../../results/find-shards.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
-import { type ExperimentControl, type ExperimentResult, sendNote } from '../control.ts';
+import {
+  type ExperimentControl,
+  type ExperimentResult,
+  sendNote,
+  type MergeFlags,
+} from '../control.ts';
 
 type RunsByNumber = Map<number, SweepRun>;
 type ShardPathAndDefinition = { readonly root: string; readonly definition: SweepDefinition };
-
-export interface MergeFlags {
-  readonly resultsDir: string;
-  readonly force?: boolean;
-  readonly json?: boolean;
-  readonly verbose?: boolean;
-}
 
 /**
  * Implements `gong merge` for sweeps. The result goes where the unsharded sweep would write it.

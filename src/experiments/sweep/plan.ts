@@ -15,14 +15,12 @@ import {
   type SweepDimension,
   dimensionOfSetting,
   type SweepMatrix,
-  parseShardFlag,
-  type Shard,
 } from './matrix.ts';
 import { splitCommonAndVariedSettings } from '../compare/variants.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { parseVariantOrThrow } from '../compare/plan.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { parseIntegerFlag, splitSetting } from '../run/flag-values.ts';
+import { parseIntegerFlag, splitSetting } from '../../plan/flags/flag-values.ts';
 import { digestInputs, type InputDigests } from './inputs.ts';
 import {
   listSharedOptions,
@@ -31,10 +29,11 @@ import {
   type SeriesCommandLine,
 } from '../compare/series.ts';
 import { optionsToArgs } from '../../lib/options/command-line.ts';
-import type { RunFlags } from '../run/options.ts';
+import type { RunFlags } from '../../plan/run-config.ts';
 import { findMetricScope, type MetricScope, selectMetrics } from '../compare/select-metrics.ts';
 import { loadFlagsToArgs } from '../compare/bench-load.ts';
 import type { LoadFlags } from '../bench/load-flags.ts';
+import { parseShardFlag, type Shard } from '../../lib/shard.ts';
 
 /** A sweep with more runs is probably a mistake, or should be sharded. */
 const SWEEP_RUNS_MAX = 1000;

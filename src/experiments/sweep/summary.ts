@@ -6,7 +6,7 @@ import { buildCombinationLabels, buildCombinationReports } from './sweep-report.
 import type { SweepRun } from './sweep-run.ts';
 import type { SweepResult } from './text.ts';
 import { parseStoredArgs } from '../../lib/options/command-line.ts';
-import { namesRunningCluster } from '../run/endpoints-flag.ts';
+import { namesRunningCluster } from '../../plan/flags/endpoints-flag.ts';
 import { describeSweepDecision } from './decision.ts';
 import { listLoadLines, listLoadWarnings } from '../compare/load-text.ts';
 

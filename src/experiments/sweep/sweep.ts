@@ -9,7 +9,7 @@ import { sanitizeLine } from '../../report/markdown.ts';
 import { EXIT, interruptExit } from '../../lib/exit-codes.ts';
 import { listInterruptFailures } from '../outcome/outcome.ts';
 import { buildSweepDefinition, SweepStore, sweepDirectoryPath } from './folder.ts';
-import { lockFolder } from '../run/lock.ts';
+import { lockFolder } from '../outcome/lock.ts';
 import { planSweep, type SweepPlan, type SweepFlags, type SweepDefinition } from './plan.ts';
 import { decideSweepOutcome, publishSweep } from './results.ts';
 import { summarizeSweep } from './summary.ts';
@@ -21,8 +21,8 @@ import {
   type SeriesCommandLine,
   type SeriesRunSpec,
 } from '../compare/series.ts';
-import { refuseDataLossInSeries } from '../run/data-loss.ts';
-import { sendRemainingKeys, sendSeriesWrites } from '../run/footprint.ts';
+import { refuseDataLossInSeries } from '../guards/data-loss.ts';
+import { sendRemainingKeys, sendSeriesWrites } from '../guards/footprint.ts';
 import { defined } from '../../lib/assert.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
 import type { ProgressLabel } from '../compare/live.ts';

@@ -2,7 +2,7 @@
 // npm run bench:density -- [go-raft|etcd…] [--seed N] [--baseline FILE]
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { randomSeed } from '../../../experiments/run/options.ts';
+import { randomSeed } from '../../../plan/run-config.ts';
 import { createTempDirectory, GONG_PROGRAM, ROOT } from '../../acceptance/gong.ts';
 import { buildGoRaftStore, GO_RAFT_TARGET } from '../../acceptance/own-stores.ts';
 import { runHunt } from './run-hunt.ts';

@@ -4,10 +4,10 @@ import type { ConnectOptions, TargetRequestBuilder } from '../../../contracts/ta
 import type { NextOperationRequest } from '../../../contracts/workload.ts';
 import { systemClock } from '../../../harness/system-clock.ts';
 import { defined } from '../../../lib/assert.ts';
-import { documentedAnomalies } from '../../run/documented-anomalies.ts';
-import { createQuotaGuard } from '../../run/full-store.ts';
-import type { RunConfig } from '../../run/options.ts';
-import type { FullStoreSign, GuardedLoad, QuotaGuard } from '../../run/quota-guard.ts';
+import { documentedAnomalies } from '../../../plan/documented-anomalies.ts';
+import { createQuotaGuard } from '../../guards/full-store.ts';
+import type { RunConfig } from '../../../plan/run-config.ts';
+import type { FullStoreSign, GuardedLoad, QuotaGuard } from '../../guards/quota-guard.ts';
 import { generateClientLoad } from './client-load.ts';
 import { type CheckedRequest, generateHttpLoad } from './http-load.ts';
 import type { LoadResult } from './ledger.ts';

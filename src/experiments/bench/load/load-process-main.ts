@@ -3,7 +3,7 @@ import { Worker } from 'node:worker_threads';
 import type { NodeId } from '../../../contracts/names.ts';
 import { assertNever, defined } from '../../../lib/assert.ts';
 import { recordUncaughtUserCodeError } from '../../../targets/file/user-code.ts';
-import { readRunConfig, type RunConfig } from '../../run/options.ts';
+import { readRunConfig, type RunConfig } from '../../../plan/run-config.ts';
 import { LoadGenerator, toConnectOptions } from './generator.ts';
 import {
   type EncodedResult,

@@ -1,7 +1,7 @@
 /** The messages between a `LoadProcess` and its child, which are structured clones. */
 import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
 import { UserError, type UserErrorOptions } from '../../../lib/user-error.ts';
-import type { RunConfig, RunFlags } from '../../run/options.ts';
+import type { RunConfig, RunFlags } from '../../../plan/run-config.ts';
 import type { GeneratorSetup, JobResult, LoadJob } from './generator.ts';
 import type { LoadTiming } from './load-timing.ts';
 

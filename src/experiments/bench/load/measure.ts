@@ -2,7 +2,7 @@ import {
   deriveFigures,
   type LoadMeasurement,
 } from '../../../analysis/statistics/load-measurement.ts';
-import type { FullStoreSign } from '../../run/quota-guard.ts';
+import type { FullStoreSign } from '../../guards/quota-guard.ts';
 import { findRequestBuilder } from './generator.ts';
 import { type LoadTiming, sleepUnlessAborted } from './load-timing.ts';
 import { ResourceMeter } from './meter.ts';

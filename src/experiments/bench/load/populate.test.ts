@@ -6,7 +6,7 @@ import type { Client } from '../../../contracts/client.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { systemClock } from '../../../harness/system-clock.ts';
 import { BASIC_FOOTPRINT } from '../../../targets/footprint.ts';
-import { QuotaGuard } from '../../run/quota-guard.ts';
+import { QuotaGuard } from '../../guards/quota-guard.ts';
 import { populateKeys } from './populate.ts';
 import type { PrepareOptions } from './prepare.ts';
 import { BATCH_BYTES_MAX } from './write-batcher.ts';

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../contracts/clock.ts';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
-import type { QuotaGuard } from '../../run/quota-guard.ts';
+import type { QuotaGuard } from '../../guards/quota-guard.ts';
 import type { CannedResponses } from './ceiling.ts';
 import type { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
 import { OPERATION_TIMEOUT_NS } from './ledger.ts';

@@ -1,6 +1,6 @@
 import type { Invocation } from '../../../contracts/client.ts';
-import { admitOperation } from '../../run/full-store.ts';
-import type { QuotaGuard } from '../../run/quota-guard.ts';
+import { admitOperation } from '../../guards/full-store.ts';
+import type { QuotaGuard } from '../../guards/quota-guard.ts';
 import type { BenchOperation, KeySpaceSettings } from './operations.ts';
 import { findValueBytes, findValueBytesMax } from './values.ts';
 

@@ -1,5 +1,5 @@
 import type { Invocation } from '../../../contracts/client.ts';
-import type { RunConfig } from '../../run/options.ts';
+import type { RunConfig } from '../../../plan/run-config.ts';
 import { performInvocations } from './client-load.ts';
 import { mayReadStale, toConnectOptions } from './generator.ts';
 import { OPERATION_TIMEOUT_NS } from './ledger.ts';

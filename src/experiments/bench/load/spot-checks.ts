@@ -1,7 +1,7 @@
 /** Checks after the measurements for work that a store could omit without a wrong measured read. */
 import type { Json } from '../../../../checker/index.ts';
 import type { Invocation } from '../../../contracts/client.ts';
-import type { RunConfig } from '../../run/options.ts';
+import type { RunConfig } from '../../../plan/run-config.ts';
 import { mayReadStale, toConnectOptions } from './generator.ts';
 import { OPERATION_TIMEOUT_NS } from './ledger.ts';
 import { listMeasuredFunctions, type OperationStream } from './operations.ts';

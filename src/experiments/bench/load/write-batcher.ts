@@ -1,6 +1,6 @@
 import { type BatchEntry, WRITE_BATCH } from '../../../contracts/batch.ts';
 import type { Invocation } from '../../../contracts/client.ts';
-import type { QuotaGuard } from '../../run/quota-guard.ts';
+import type { QuotaGuard } from '../../guards/quota-guard.ts';
 
 /** The values of a batch fit the smallest default limit of a request, Consul's 512 KiB, also in Base64. */
 export const BATCH_BYTES_MAX: number = 256 * 1024;

@@ -1,12 +1,12 @@
 import { PARTITION_STEP_SHAPES } from '../../../../nemesis/clock.ts';
 import { SECOND } from '../../../lib/duration.ts';
-import { isPartition } from '../schedules.ts';
 import {
   findFault,
   findMissingFailover,
   type HuntScenario,
   type ScenarioMeans,
 } from './scenario.ts';
+import { isPartition } from '../../../plan/faults/drawable-faults.ts';
 
 const CUT_FAILOVERS = 2;
 const CLOCK_LANE = 1;

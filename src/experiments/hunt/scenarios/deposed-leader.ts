@@ -1,5 +1,6 @@
-import { isKill, isPartition, isPause } from '../schedules.ts';
+import { isKill, isPause } from '../schedules.ts';
 import { findMissingFailover, type HuntScenario } from './scenario.ts';
+import { isPartition } from '../../../plan/faults/drawable-faults.ts';
 
 /**
  * The leader is isolated until its successor has acknowledged a write, which clients then request

@@ -1,7 +1,8 @@
 import { hasChangedLeader, listAuditedLeaders } from '../../../results/audit.ts';
-import { isKill, isPartition, isPause } from '../schedules.ts';
+import { isKill, isPause } from '../schedules.ts';
 import { drawMissedWrites } from './lagging-follower.ts';
 import { findMissingFailover, type HuntScenario } from './scenario.ts';
+import { isPartition } from '../../../plan/faults/drawable-faults.ts';
 
 /** A store compacts its log some time after the write that allows it. */
 const WRITES_MARGIN = 200;

@@ -1,5 +1,5 @@
-import { isPartition } from '../schedules.ts';
 import { findMissingLeaderCuts, type HuntScenario } from './scenario.ts';
+import { isPartition } from '../../../plan/faults/drawable-faults.ts';
 
 const ELECTIONS = 6;
 /** The delay of all links, in failover times. A longer round trip would prevent most elections. */

@@ -1,5 +1,6 @@
-import { isKill, isPartition, isPause } from '../schedules.ts';
+import { isKill, isPause } from '../schedules.ts';
 import { findMissingIsolation, type HuntScenario, type ScenarioSchedule } from './scenario.ts';
+import { isPartition } from '../../../plan/faults/drawable-faults.ts';
 
 /** A node misses this many writes, which outlasts the snapshot interval of a store under test. */
 const MISSED_WRITES_MIN = 700;

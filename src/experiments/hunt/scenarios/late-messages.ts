@@ -1,6 +1,6 @@
 import { SECOND } from '../../../lib/duration.ts';
-import { isPartition } from '../schedules.ts';
 import { type HuntScenario } from './scenario.ts';
+import { isPartition } from '../../../plan/faults/drawable-faults.ts';
 
 const LENGTH_FAILOVERS = 20;
 const LENGTH_NS_MIN = 6 * SECOND;

@@ -1,5 +1,5 @@
-import { isPartition } from '../schedules.ts';
 import { findMissingLeaderCuts, hasCutOffTwoLeaders, type HuntScenario } from './scenario.ts';
+import { isPartition } from '../../../plan/faults/drawable-faults.ts';
 
 const CUTS_PER_CHAIN = 4;
 const CHAINS = 3;

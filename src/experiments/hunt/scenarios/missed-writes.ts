@@ -1,11 +1,12 @@
 import { MILLISECOND } from '../../../lib/duration.ts';
-import { type FaultPredicate, isCustom, isKill, isPartition, isPause } from '../schedules.ts';
+import { type FaultPredicate, isCustom, isKill, isPause } from '../schedules.ts';
 import {
   type FaultChoice,
   findMissingIsolation,
   type HuntScenario,
   type ScenarioSchedule,
 } from './scenario.ts';
+import { isPartition } from '../../../plan/faults/drawable-faults.ts';
 
 const FAULT_NS_MIN = 600 * MILLISECOND;
 /** The second node fails this long before the first one returns, so that the two never exchange data. */

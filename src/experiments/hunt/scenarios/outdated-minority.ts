@@ -1,18 +1,17 @@
 import { SECOND } from '../../../lib/duration.ts';
 import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 import {
-  type DrawableFault,
   drawFault,
   drawLogUniform,
   type FaultPredicate,
   FIRST_TRIAL_FAULT_NS,
   fitToLimits,
   isKill,
-  isPartition,
   type ScheduleLimits,
   type TrialFault,
 } from '../schedules.ts';
 import { findFault, type HuntScenario } from './scenario.ts';
+import { type DrawableFault, isPartition } from '../../../plan/faults/drawable-faults.ts';
 
 /** These partitions leave a connected majority, which can make progress without the victims. */
 const MINORITY_SHAPES = ['one', 'halves', 'leader-minority'];

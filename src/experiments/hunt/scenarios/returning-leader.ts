@@ -1,6 +1,6 @@
 import { MILLISECOND } from '../../../lib/duration.ts';
-import { isPartition } from '../schedules.ts';
 import { findMissingLeaderCuts, hasCutOffTwoLeaders, type HuntScenario } from './scenario.ts';
+import { isPartition } from '../../../plan/faults/drawable-faults.ts';
 
 const CUTS_PER_CHAIN = 6;
 /** The delay of all links in each chain. With a delay, a new leader lacks the last commits for longer. */

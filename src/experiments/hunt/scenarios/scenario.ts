@@ -4,17 +4,16 @@ import { MILLISECOND } from '../../../lib/duration.ts';
 import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 import type { AuditRecord } from '../../../results/audit.ts';
 import {
-  type DrawableFault,
   drawLogUniform,
   type FaultPredicate,
   FIRST_TRIAL_FAULT_NS,
   isKill,
-  isPartition,
   isPause,
   type ScheduleLimits,
   type TrialFault,
 } from '../schedules.ts';
 import type { InstalledSnapshot } from '../../../results/cluster-log.ts';
+import { type DrawableFault, isPartition } from '../../../plan/faults/drawable-faults.ts';
 
 /** The shortest duration of a fault that then waits for its goal. */
 const GOAL_FAULT_NS = 100 * MILLISECOND;

@@ -1,7 +1,8 @@
 /** The scenarios for nodes that depend on a server, such as the instances of a service. */
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
-import { drawLogUniform, type FaultPredicate, isKill, isPartition, isPause } from '../schedules.ts';
+import { drawLogUniform, type FaultPredicate, isKill, isPause } from '../schedules.ts';
 import { type FaultChoice, findFault, type HuntScenario, type ScenarioMeans } from './scenario.ts';
+import { isPartition } from '../../../plan/faults/drawable-faults.ts';
 
 /** The clients work for this long between two faults. */
 const GAP_NS = 400 * MILLISECOND;

@@ -1,12 +1,6 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { findSiteHit } from '../../../results/storage-coverage.ts';
-import {
-  type DrawableFault,
-  type FaultPredicate,
-  isKill,
-  isPartition,
-  isPause,
-} from '../schedules.ts';
+import { type FaultPredicate, isKill, isPause } from '../schedules.ts';
 import { isAtSite } from '../site-memory.ts';
 import {
   ASSUMED_WRITES_PER_SECOND,
@@ -16,6 +10,7 @@ import {
   type ScenarioMeans,
   type ScenarioSchedule,
 } from './scenario.ts';
+import { type DrawableFault, isPartition } from '../../../plan/faults/drawable-faults.ts';
 
 /** A node that has ignored an error gets this long to write more. */
 const FAULT_NS = 200 * MILLISECOND;

@@ -1,6 +1,7 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
-import { isKill, isPartition, isPause } from '../schedules.ts';
+import { isKill, isPause } from '../schedules.ts';
 import { type FaultChoice, type HuntScenario } from './scenario.ts';
+import { isPartition } from '../../../plan/faults/drawable-faults.ts';
 
 const LENGTH_FAILOVERS = 20;
 const LENGTH_NS_MIN = 6 * SECOND;

@@ -1,0 +1,99 @@
+/** Tells the user which data Gong writes to a running cluster, and how to remove it. */
+import { stat } from 'node:fs/promises';
+import type { Footprint } from '../../contracts/footprint.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
+import { shellQuote } from '../../lib/text.ts';
+import type { FootprintRecord } from '../../results/manifest.ts';
+import type { RunPaths } from '../../results/paths.ts';
+import { BASIC_FOOTPRINT } from '../../targets/footprint.ts';
+import { KEY_PREFIX_STEM } from '../../targets/key-prefix.ts';
+import { type ExperimentControl, sendNote, wrapped } from '../control.ts';
+import type { SystemUnderTest } from '../../plan/system.ts';
+
+type System = Pick<SystemUnderTest, 'target' | 'clusterKind' | 'keyPrefix'>;
+
+/** Each run draws its prefix when it starts. */
+const ANY_KEY_PREFIX = `${KEY_PREFIX_STEM}<run id>-`;
+
+/** Returns undefined if Gong starts the cluster, and discards it afterwards. */
+export function findFootprint({ target, clusterKind }: System): Footprint | undefined {
+  return clusterKind.startsNodes ? undefined : (target.footprint ?? BASIC_FOOTPRINT);
+}
+
+/** @param hasPrefix - false for a dry run or a series, whose runs have other prefixes */
+export function recordFootprint(system: System, hasPrefix = true): FootprintRecord | undefined {
+  const footprint = findFootprint(system);
+  if (footprint === undefined) return undefined;
+  const { target } = system;
+  const keyPrefix = hasPrefix ? system.keyPrefix : undefined;
+  const shown = keyPrefix ?? ANY_KEY_PREFIX;
+  const isOpaque = target.footprint === undefined || target.hasCustomClients === true;
+  return {
+    keyPrefix: keyPrefix ?? KEY_PREFIX_STEM,
+    description: isOpaque
+      ? `${BASIC_FOOTPRINT.describe(shown)}, wherever the target file or driver stores them`
+      : footprint.describe(shown),
+    stays: footprint.stays,
+    isRemovable: footprint.removeKeys !== undefined,
+    ...(footprint.removeKeys && footprint.targetFile && { targetFile: footprint.targetFile }),
+  };
+}
+
+/** Returns the line `writes` of a plan, or no line if Gong starts the cluster. */
+export function describeWrites(system: System, hasPrefix: boolean): readonly string[] {
+  const record = recordFootprint(system, hasPrefix);
+  if (record === undefined) return [];
+  const { description, stays, isRemovable } = record;
+  const fate = !stays
+    ? 'Gong deletes them at the end of the run'
+    : isRemovable
+      ? 'the keys stay until gong remove-keys removes them'
+      : system.target.footprint?.targetFile !== undefined
+        ? 'the keys stay, because the target file has no footprint.removeKeys'
+        : 'the keys stay, and Gong can neither remove them nor check the quota and the other data of this store';
+  return [`  writes    ${escapeToOneLine(description)}; ${fate}`];
+}
+
+/** Adds the lines `writes` to the plan of a command that performs many runs. */
+export function sendSeriesWrites(control: ExperimentControl, systems: readonly System[]): void {
+  const lines = new Set(systems.flatMap((system) => describeWrites(system, false)));
+  for (const line of lines) sendNote(control, wrapped(`${line}\n`));
+}
+
+/** False for a run that ended before its clients started. */
+export async function hasOperations({ history }: RunPaths): Promise<boolean> {
+  return ((await stat(history).catch(() => undefined))?.size ?? 0) > 0;
+}
+
+export function formatRemovalCommand(directory: string, targetFile: string | undefined): string {
+  const flag = targetFile === undefined ? '' : ` --target ${shellQuote(targetFile)}`;
+  return `npx gong remove-keys ${shellQuote(directory)}${flag}`;
+}
+
+/** Returns the sentence of a result about the keys of its runs, or undefined if none stay. */
+export function describeRemainingKeys(
+  records: readonly (FootprintRecord | undefined)[],
+  directory: string,
+): string | undefined {
+  const staying = records.filter((one) => one !== undefined).filter(({ stays }) => stays);
+  if (staying.length === 0) return undefined;
+  const prefixes = new Set(
+    staying.map(({ keyPrefix }) => (keyPrefix === KEY_PREFIX_STEM ? ANY_KEY_PREFIX : keyPrefix)),
+  );
+  const removal = staying.some(({ isRemovable }) => isRemovable)
+    ? `to remove them: ${formatRemovalCommand(directory, staying.find((one) => one.targetFile)?.targetFile)}`
+    : "remove them with the store's own tools";
+  const keys = Array.from(prefixes, (prefix) => `${prefix}*`).join(', ');
+  return escapeToOneLine(`${keys} stay in the store; ${removal}`);
+}
+
+/** Ends the output of a command whose runs are stored below the directory. */
+export function sendRemainingKeys(
+  control: ExperimentControl,
+  systems: readonly System[],
+  directory: string,
+): void {
+  const records = systems.map((system) => recordFootprint(system, false));
+  const sentence = describeRemainingKeys(records, directory);
+  if (sentence !== undefined) sendNote(control, `keys: ${sentence}\n`);
+}

@@ -1,0 +1,137 @@
+import { ISOLATION_LEVELS } from '../../checker/index.ts';
+import { DECLARED_FAULT_SHAPE } from '../../nemesis/custom.ts';
+import { nemeses } from '../../nemesis/index.ts';
+import type { Weakness } from '../contracts/anomaly.ts';
+import { FAULT_EFFECTS, isFaultEffect } from '../contracts/fault-effects.ts';
+import type { ConsistencyPromise, Target } from '../contracts/target.ts';
+import type { Workload } from '../contracts/workload.ts';
+import type { DocumentedAnomalies } from '../results/manifest.ts';
+import { isModulePath } from '../lib/module-path.ts';
+import { usageError } from '../lib/failure-message.ts';
+import { needsOf } from '../analysis/checks/table.ts';
+
+/** Returns the anomalies that the target's consistency promise allows for this workload. */
+export function documentedAnomalies(
+  promise: ConsistencyPromise,
+  workload: Workload,
+): DocumentedAnomalies {
+  const { weaknesses = [] } = promise;
+  const weaker = weaknessesOfGuarantee(promise);
+  // Stores that promise one of the weak levels usually read from replicas.
+  const hasWeakReads =
+    [...weaker, ...weaknesses].some(({ allows }) => allows.includes('stale-read')) ||
+    !ISOLATION_LEVELS.some((level) => level === (promise.isolation ?? level));
+  // The run is checked at the target's isolation level, which already accounts for stale reads.
+  const hasLevel = needsOf(workload).hasLevels === true && promise.isolation !== undefined;
+  const applicable = weaker.filter(({ allows }) =>
+    allows.some((kind) => !hasLevel || (kind !== 'stale-read' && kind !== 'stale-or-lost')),
+  );
+  const { leaderServesReads } = promise;
+  return {
+    hasWeakReads,
+    ...(leaderServesReads === true && { leaderServesReads }),
+    weaknesses: [...applicable, ...weaknesses],
+  };
+}
+
+function weaknessesOfGuarantee(promise: ConsistencyPromise): readonly Weakness[] {
+  if (promise.consistency === 'linearizable') return [];
+  const { allows = ['stale-read'], note, needs, needsOldLeader, windowNs } = promise;
+  return [
+    {
+      allows,
+      note,
+      ...(needs && { needs }),
+      ...(needsOldLeader === true && { needsOldLeader }),
+      ...(windowNs !== undefined && { windowNs }),
+    },
+  ];
+}
+
+/** Valid `faults` have moved into a weakness when the target file was read. */
+type PromiseMember = Exclude<
+  keyof Extract<ConsistencyPromise, { consistency: 'weaker' }>,
+  'faults'
+>;
+
+const PROMISE_MEMBERS: Record<PromiseMember, true> = {
+  consistency: true,
+  note: true,
+  allows: true,
+  needs: true,
+  needsOldLeader: true,
+  windowNs: true,
+  models: true,
+  isolation: true,
+  leaderServesReads: true,
+  weaknesses: true,
+  clockOffset: true,
+  leases: true,
+};
+
+/** Released target files may have unknown members, so these cause a warning instead of an error. */
+export function describeIgnoredMembers(promise: ConsistencyPromise): readonly string[] {
+  return Object.entries(promise)
+    .filter(([name, value]) => value !== undefined && !Object.hasOwn(PROMISE_MEMBERS, name))
+    .map(
+      ([name]) =>
+        `Gong ignores ${JSON.stringify(name)} in the result of promises; ${name === 'faults' ? 'it must be an array, in a weakness or a weaker promise' : `the members are ${Object.keys(PROMISE_MEMBERS).join(', ')}`}`,
+    );
+}
+
+/** Returns why a target cannot declare a fault of this name, or undefined if it can. */
+export function findDeclaredNameProblem(name: string): string | undefined {
+  if (nemeses.has(name)) return `${name} is a built-in kind of fault`;
+  if (isFaultEffect(name)) return `${name} is an effect of faults`;
+  if (name === 'none') return '--nemesis none selects no fault';
+  return /^[a-zA-Z][\w-]{0,39}$/.test(name)
+    ? undefined
+    : 'a name starts with a letter, and has up to 40 letters, digits, hyphens and underscores';
+}
+
+/** Returns why `kind` or `kind:shape` is not a fault, or undefined if it is one. */
+function findFaultNameProblem(name: string, declared: readonly string[]): string | undefined {
+  const [kind = '', ...rest] = name.split(':');
+  const known = declared.includes(kind) ? [DECLARED_FAULT_SHAPE] : nemeses.get(kind)?.shapes;
+  const shapes = known?.map(({ shape }) => shape);
+  if (shapes === undefined)
+    return `the fault kinds are ${[...nemeses.keys(), ...declared].join(', ')}`;
+  if (rest.length === 0 || shapes.includes(rest.join(':'))) return undefined;
+  return `the shapes of ${kind} are ${shapes.join(', ')}`;
+}
+
+/**
+ * Like `findFaultNameProblem`, but also accepts an effect or a fault file.
+ *
+ * @param target - if undefined, any name that a target could declare is accepted
+ */
+export function findFaultOrEffectProblem(
+  name: string,
+  target: Pick<Target, 'faults'> | undefined,
+): string | undefined {
+  const [kind = ''] = name.split(':');
+  if (isFaultEffect(name) || isModulePath(kind)) return undefined;
+  const assumed = findDeclaredNameProblem(kind) === undefined ? [kind] : [];
+  const why = findFaultNameProblem(name, target ? Object.keys(target.faults ?? {}) : assumed);
+  return why && `${why}; the effects are ${FAULT_EFFECTS.join(', ')}`;
+}
+
+/** @throws UserError (`usage`, GONG-E550) if the target names a fault that does not exist */
+export function requireKnownFaults(
+  { weaknesses = [] }: ConsistencyPromise,
+  target: Pick<Target, 'name' | 'survives' | 'faults'>,
+): void {
+  const { survives = [] } = target;
+  for (const name of [...weaknesses.flatMap(({ faults = [] }) => faults), ...survives]) {
+    const why = survives.includes(name)
+      ? findFaultNameProblem(name, Object.keys(target.faults ?? {}))
+      : findFaultOrEffectProblem(name, target);
+    if (why === undefined) continue;
+    throw usageError({
+      code: 'GONG-E550',
+      what: `the target ${target.name} names the unknown fault ${JSON.stringify(name)}`,
+      why,
+      fix: 'correct survives, or "faults" in promises(); gong nemeses lists the valid faults',
+    });
+  }
+}

@@ -1,0 +1,163 @@
+import { CUSTOM_FAULT_SHAPE } from '../../../nemesis/custom.ts';
+import { nemeses } from '../../../nemesis/index.ts';
+import { partition } from '../../../nemesis/partition.ts';
+import { reset } from '../../../nemesis/reset.ts';
+import { slow } from '../../../nemesis/slow.ts';
+import { wasFaultInjected } from '../../analysis/anomalies/excuses.ts';
+import { listEffects } from '../../contracts/fault-effects.ts';
+import { selectNemeses } from '../../harness/faults/selection.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { DEFAULT_SURVIVED_FAULTS, type SystemUnderTest } from '../system.ts';
+import { dropUnsupportedShapes, adaptShapesToTarget, requireKnownRoles } from './usable-faults.ts';
+import type { Nemesis } from '../../contracts/nemesis.ts';
+
+/** A shape that the target survives. */
+export interface DrawableFault extends Pick<Nemesis, 'kind' | 'requires' | 'effects'> {
+  readonly shape: string;
+  readonly hitsLeader: boolean;
+  /** True if only some shapes of the kind are allowed. Two of them could add up to another. */
+  readonly isRestricted: boolean;
+  /** `NemesisShape` documents these two fields. */
+  readonly countsAs?: string;
+  readonly isBeforeLoad?: boolean;
+}
+
+export const isPartition = ({ effects }: DrawableFault): boolean => effects.includes('cuts-links');
+
+/** A run with membership faults gets this many spare nodes by default. */
+const ASSUMED_SPARES = 2;
+
+type FaultSystem = Pick<
+  SystemUnderTest,
+  'target' | 'promise' | 'nemeses' | 'capabilities' | 'unsupportedFaults' | 'clusterKind' | 'nodes'
+>;
+
+/**
+ * Lists the shapes that a search may draw.
+ *
+ * @param named - the value of `--nemesis`. By default, the faults that the target survives or
+ *   declares, as far as the cluster supports them
+ * @throws UserError (`usage`) if a named fault is unknown or unsupported
+ */
+export function listDrawableFaults(
+  system: FaultSystem,
+  named?: string,
+  spares: number = ASSUMED_SPARES,
+): readonly DrawableFault[] {
+  const { target, capabilities, nodes } = system;
+  const select = (specs: string): readonly DrawableFault[] => {
+    const usable = adaptShapesToTarget(
+      target,
+      dropUnsupportedShapes(system, system.nemeses, specs),
+      specs,
+    );
+    return selectNemeses({
+      specs,
+      nemeses: usable,
+      capabilities,
+      nodes,
+      spares,
+      isForHunt: true,
+    }).flatMap(({ spec, nemesis, shapes }) =>
+      shapes.map((one) => ({
+        kind: nemesis.kind,
+        shape: one.shape,
+        requires: nemesis.requires,
+        effects: listEffects(nemesis, one),
+        hitsLeader: one.hitsLeader,
+        isRestricted:
+          spec !== nemesis.kind &&
+          one.shape !== CUSTOM_FAULT_SHAPE.shape &&
+          one.impliesKind !== true,
+        ...(one.countsAs !== undefined && { countsAs: one.countsAs }),
+        ...(one.isBeforeLoad === true && { isBeforeLoad: true }),
+      })),
+    );
+  };
+  if (named !== undefined) {
+    const faults = select(named);
+    requireKnownRoles(system, faults);
+    return faults;
+  }
+  const { startsNodes, injectsOnlyNamedFaults } = system.clusterKind;
+  if (!startsNodes || injectsOnlyNamedFaults === true) return [];
+  const survived = listSurvivedFaults(system);
+  const declared = Object.keys(target.faults ?? {}).filter((kind) => !namesKind(survived, kind));
+  return [...survived, ...declared].flatMap((spec) => {
+    try {
+      return select(spec);
+    } catch (error) {
+      if (error instanceof UserError) return [];
+      throw error;
+    }
+  });
+}
+
+/** Returns the entries of `survives`, and the faults that count as one of them or follow from one. */
+export function listSurvivedFaults(system: FaultSystem): readonly string[] {
+  const survives = widenToImpliedKinds(system.target.survives ?? DEFAULT_SURVIVED_FAULTS);
+  // The implied faults concern files, which the instances of a service do not have.
+  const candidates = system.target.servers === undefined ? [...nemeses.values()] : [];
+  const implied = candidates.flatMap(({ kind, shapes }) => {
+    const isOfListedKind = shapes.every(({ countsAs }) =>
+      survives.some((one) => countsAs?.startsWith(`${one}:`)),
+    );
+    if (shapes.length > 0 && isOfListedKind) return kind;
+    if (survives.includes(kind)) return [];
+    return shapes
+      .filter(
+        ({ countsAs = '', isBeforeLoad }) => survives.includes(countsAs) && isBeforeLoad !== true,
+      )
+      .map(({ shape }) => `${kind}:${shape}`);
+  });
+  return [...new Set([...survives, ...implied, ...listMilderLinkFaults(system, survives)])];
+}
+
+/** See `NemesisShape.impliesKind`. */
+function widenToImpliedKinds(survives: readonly string[]): readonly string[] {
+  const implied = [...nemeses.values()].filter(({ kind, shapes }) =>
+    shapes.some((one) => one.impliesKind === true && survives.includes(`${kind}:${one.shape}`)),
+  );
+  return survives.map((spec) => implied.find(({ kind }) => namesKind([spec], kind))?.kind ?? spec);
+}
+
+/** A store that survives every partition also survives resets and delays. */
+function listMilderLinkFaults(system: FaultSystem, survives: readonly string[]): readonly string[] {
+  if (!survives.includes(partition.kind) || isWeakUnderPartitions(system)) return [];
+  return [slow.kind, reset.kind].filter(
+    (kind) => !namesKind(survives, kind) && !system.unsupportedFaults.has(kind),
+  );
+}
+
+/** A reset or a delay could provoke such a weakness without its excuse. */
+function isWeakUnderPartitions({ promise }: FaultSystem): boolean {
+  const cuts = partition.shapes.map((one) => ({
+    kind: partition.kind,
+    shape: one.shape,
+    effects: listEffects(partition, one),
+  }));
+  return (promise.weaknesses ?? []).some(({ faults = [] }) => wasFaultInjected(faults, cuts));
+}
+
+function namesKind(specs: readonly string[], kind: string): boolean {
+  return specs.some((spec) => spec.split(':', 1)[0] === kind);
+}
+
+/**
+ * Returns the kind of fault with which scenarios may delay links. A store that survives partitions
+ * also survives delays, but `--nemesis` must name every fault.
+ *
+ * @param named - the value of `--nemesis`
+ */
+export function findDelayKind(
+  system: FaultSystem,
+  drawable: readonly DrawableFault[],
+  named: string | undefined,
+): string | undefined {
+  const kind = nemeses.values().find((one) => one.withDelay !== undefined)?.kind ?? '';
+  if (drawable.some((one) => one.kind === kind && !one.isRestricted)) return kind;
+  if (named !== undefined || !drawable.some(isPartition) || isWeakUnderPartitions(system))
+    return undefined;
+  const target = { ...system.target, survives: [kind], faults: undefined };
+  return listDrawableFaults({ ...system, target })[0]?.kind;
+}

@@ -1,0 +1,122 @@
+import { existsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { z } from 'zod';
+import { invalidScheduleError } from '../harness/faults/schedule-file.ts';
+import { readTextFile } from '../results/text-file.ts';
+import {
+  type GivenOptions,
+  type NamesIn,
+  OPTION_SPECS,
+  OPTION_NAMES,
+  listOptionsIn,
+  omitOptions,
+  mergeOptions,
+} from '../lib/options/values.ts';
+import { namesRunningCluster } from './flags/endpoints-flag.ts';
+import { REMOTE_OPTION_NAMES } from './flags/remote-flags.ts';
+import type { Manifest } from '../results/manifest.ts';
+import type { FindingIdentity } from '../results/finding.ts';
+
+export type ReplayOptions = Pick<GivenOptions, NamesIn<'replay'>>;
+
+const VALUE_SCHEMA = z.union(
+  [z.string().refine((text) => !text.includes('\0')), z.number().transform(String)],
+  {
+    error: 'expected a string or a number',
+  },
+);
+const OPTIONS_SCHEMA = z.strictObject(
+  Object.fromEntries(
+    listOptionsIn('replay').map((name) => {
+      const { type, value } = OPTION_SPECS[name];
+      const single = value === undefined ? z.boolean() : VALUE_SCHEMA;
+      if (type === 'files') return [name, single.or(z.array(VALUE_SCHEMA).min(1)).optional()];
+      return [name, (type === 'list' ? z.array(z.string()) : single).optional()];
+    }),
+  ),
+);
+const REPLAY_FILE_SCHEMA = z.looseObject({
+  options: z.unknown().refine((value) => value !== undefined),
+  finding: z.string().optional().catch(undefined),
+  kind: z.string().optional().catch(undefined),
+  reproduction: z
+    .object({
+      passesToConfirm: z.number(),
+      runs: z.int().min(0).catch(0),
+      failed: z.int().min(0).catch(0),
+      otherFindings: z.int().min(0).catch(0),
+    })
+    .refine(({ runs, failed }) => failed <= runs)
+    .optional()
+    .catch(undefined),
+  terms: z
+    .record(z.string(), z.object({ promise: z.string(), workloadFile: z.string().optional() }))
+    .optional()
+    .catch(undefined),
+});
+
+/** The replay file in the run directory of a trial. */
+export const TRIAL_FILE_NAME = 'trial.json';
+
+export interface ReplayFile {
+  readonly options: ReplayOptions;
+  readonly finding: FindingIdentity | undefined;
+  /** The measured runs, and the consecutive passes that would confirm a fix. Undefined if none of the runs failed. */
+  readonly reproduction:
+    | Readonly<Record<'passesToConfirm' | 'runs' | 'failed' | 'otherFindings', number>>
+    | undefined;
+  /** Those of the run with the finding. Older files have none. */
+  readonly terms: Manifest['terms'];
+}
+
+/**
+ * Reads the parts of a schedule that only replay files have. Returns undefined for any other path,
+ * whose errors the reader of the faults reports.
+ *
+ * @throws UserError (`usage`, GONG-E122) if the options are invalid
+ */
+export function readReplayFile(schedule: string): ReplayFile | undefined {
+  const isRunFile = ['manifest.json', 'cluster.jsonl'].includes(basename(schedule));
+  const ofTrial = join(isRunFile ? dirname(schedule) : schedule, TRIAL_FILE_NAME);
+  const path = existsSync(ofTrial) ? ofTrial : schedule;
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(readTextFile(path));
+  } catch {
+    return undefined;
+  }
+  const file = REPLAY_FILE_SCHEMA.safeParse(parsed).data;
+  if (file === undefined) return undefined;
+  const { data, error } = OPTIONS_SCHEMA.safeParse(file.options);
+  if (data !== undefined)
+    return {
+      options: data,
+      finding:
+        file.finding === undefined
+          ? undefined
+          : { finding: file.finding, kind: file.kind as FindingIdentity['kind'] },
+      reproduction: file.reproduction,
+      terms: file.terms,
+    };
+  const [issue] = error.issues;
+  const location = ['options', ...(issue?.path ?? [])].map(String).join('.');
+  throw invalidScheduleError(`${path}, ${location}`, issue?.message ?? '');
+}
+
+/** Adds the options of the replay file that `schedule` names. Returns undefined without one. */
+export function addReplayOptions(given: GivenOptions): GivenOptions | undefined {
+  const stored = given.schedule === undefined ? undefined : readReplayFile(given.schedule)?.options;
+  if (stored === undefined) return undefined;
+  const isRunning = namesRunningCluster(given);
+  const replaced = OPTION_NAMES.filter((name) => isRunning && OPTION_SPECS[name].startsNodes);
+  // The faults must not hit the recorded hosts while the clients test another cluster.
+  if (isRunning && given.endpoints !== stored.endpoints) {
+    replaced.push(...REMOTE_OPTION_NAMES, 'allowDataLoss');
+    if (stored.pods !== undefined) replaced.push('kubeconfig');
+  }
+  if (given.allow !== undefined) replaced.push('allow');
+  // Another workload may lack the settings of the recorded one.
+  const isSameWorkload = [undefined, stored.workload].includes(given.workload);
+  const set = (stored.set ?? []).filter((pair) => isSameWorkload || !pair.startsWith('workload.'));
+  return mergeOptions(omitOptions({ ...stored, set }, replaced), given);
+}
