@@ -21,14 +21,10 @@ export async function enterNamespaces(
   if (flags.dryRun === true || namespaces === undefined || namespaces.isInside()) return;
   requireSupportedPlatform(flags);
   if (isSingleRun && flags.from !== undefined) {
-    const { listWorkloadNames, readRunConfig } = await import('../plan/run-config.ts');
-    const { readWorkloadList } = await import('../plan/mixed-config.ts');
+    const { planRun } = await import('../plan/run-plan.ts');
     const { prepareVersions } = await import('../experiments/run/start-cluster.ts');
     const print = (text: string): void => void process.stderr.write(text);
-    // The programs depend on no workload, so the first of a list suffices.
-    const [first] = listWorkloadNames(flags).length > 1 ? await readWorkloadList(flags) : [];
-    const config = first?.config ?? (await readRunConfig(flags));
-    await prepareVersions(config, new AbortController().signal, print);
+    await prepareVersions(await planRun(flags), new AbortController().signal, print);
   }
   process.exit(
     await namespaces.rerun(buildChildArgs({ ...request, hasCaller: hasCaller() }), forwardSignals),

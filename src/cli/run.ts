@@ -37,6 +37,6 @@ export async function runAsChild(given: GivenOptions): Promise<ExitCode> {
   const options = addMaelstromDefaults(addReplayOptions(given) ?? given);
   await enterNamespaces(options, { command: 'run', options }, true);
   return executeExperiment(options, (control) =>
-    performRun({ options, hooks: { isTrial: true } }, control),
+    performRun({ options, purpose: 'trial' }, control),
   );
 }

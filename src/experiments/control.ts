@@ -28,6 +28,8 @@ export interface ExperimentControl {
   readonly onEvent: (event: ExperimentEvent) => void;
   /** True if the caller redraws progress in place, and therefore wants it more often. */
   readonly isLive?: boolean;
+  /** True inside another experiment, which alone reports to CI. */
+  readonly isNested?: boolean;
 }
 
 export interface ExperimentResult<Json = object> {
@@ -67,11 +69,11 @@ export function sendResult(control: ExperimentControl, json: object, text?: Even
 }
 
 /** Returns the control for a run of a larger experiment, which has a result of its own. */
-export function withoutResults(control: ExperimentControl): ExperimentControl {
+export function nestControl(control: ExperimentControl): ExperimentControl {
   const onEvent = (event: ExperimentEvent): void => {
     if (event.type !== 'result') control.onEvent(event);
   };
-  return { ...control, onEvent };
+  return { ...control, onEvent, isNested: true };
 }
 
 export interface MergeFlags {

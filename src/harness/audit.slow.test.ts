@@ -16,14 +16,18 @@ const FULL_AUDIT: AuditPlan = {
   isolation: { kind: 'partition', shape: 'leader', mayOverlap: true },
   restart: { kind: 'kill', shape: 'all' },
   omitted: [],
-  hasWeakReads: false,
 };
 const FIRST_MARKER = 'k1000000000';
 
 type Flaw = (store: FakeStore, key: string, served: Completion & { type: 'ok' }) => Completion;
 
 /** @param flaw - replaces the response to each successful read */
-function run(flaw: Flaw, audit: AuditPlan | undefined, prepare?: (store: FakeStore) => void) {
+function run(
+  flaw: Flaw,
+  audit: AuditPlan | undefined,
+  prepare?: (store: FakeStore) => void,
+  hasWeakReads = false,
+) {
   return runOnFakeStore([planFault('partition:follower', 1, 1)], (store) => {
     prepare?.(store);
     const connect = (url: string): Client => {
@@ -36,7 +40,7 @@ function run(flaw: Flaw, audit: AuditPlan | undefined, prepare?: (store: FakeSto
       return { ...client, invoke };
     };
     const target = { ...store.createFakeTarget(), connect };
-    return { target, audit, workload: rwRegister, durationNs: 3 * SECOND };
+    return { target, audit, hasWeakReads, workload: rwRegister, durationNs: 3 * SECOND };
   });
 }
 
@@ -77,7 +81,7 @@ test('only an audit exposes a replica that has diverged and did not lead', async
 test('an audit exposes writes that a restart loses, even if the store permits stale reads', async () => {
   const forgetful: Flaw = (store, key, served) =>
     isMarkerKey(key) && wasRestarted(store) ? { ...served, value: null } : served;
-  const result = await run(forgetful, { ...FULL_AUDIT, hasWeakReads: true });
+  const result = await run(forgetful, FULL_AUDIT, undefined, true);
   expect(await listAnomalies(result, true)).toEqual(['lost-write']);
 });
 

@@ -39,12 +39,12 @@ export interface AuditPlan {
   /** The fault that restarts all nodes; undefined if that step is omitted. */
   readonly restart: AuditFault | undefined;
   readonly omitted: readonly AuditOmission[];
-  /** If true, a missing write ends the audit, because later reads could not prove a divergence. */
-  readonly hasWeakReads: boolean;
 }
 
 /** The clients and the keys of one workload. */
-export interface AuditedWorkload extends ClientDependencies, Pick<AuditPlan, 'hasWeakReads'> {
+export interface AuditedWorkload extends ClientDependencies {
+  /** If true, a missing write ends the audit, because later reads could not prove a divergence. */
+  readonly hasWeakReads: boolean;
   readonly losses: LostWriteProber;
   readonly markers: MarkerKeys | undefined;
   /** The final reads of the workload, and the time that all final reads took. */

@@ -7,10 +7,10 @@ import { parseThreshold } from '../analysis/thresholds/threshold.ts';
 import { assert, defined } from '../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import type { Manifest } from '../results/manifest.ts';
-import type { RunOptions } from './run-options.ts';
 import { executeOnFakeStore } from './testing/fake-run.ts';
 import { lagBy, LaggingStore, type Replay, stopAt } from './testing/lagging-store.ts';
 import { checkProbeWrites } from './gates/probe-writes.ts';
+import type { SoleWorkloadOptions } from './testing/sole-workload.ts';
 
 const CURRENT = [lagBy(0)];
 const REGISTERS = {
@@ -28,12 +28,12 @@ const REGISTERS = {
 /** Runs the probe for ten seconds, unless `options` has another workload. */
 async function run(
   endpoints: readonly (readonly Replay[])[],
-  options: Partial<RunOptions> = {},
+  options: Partial<SoleWorkloadOptions> = {},
   prepare: (store: LaggingStore) => void = () => {},
 ) {
   const nodes = endpoints.length;
   let created: LaggingStore | undefined;
-  const { result, paths } = await executeOnFakeStore([], (_, clock) => {
+  const { results, paths } = await executeOnFakeStore([], (_, clock) => {
     const store = (created = new LaggingStore(clock, endpoints));
     prepare(store);
     return {
@@ -52,6 +52,7 @@ async function run(
       ...options,
     };
   });
+  const result = defined(results[0], 'the workload has no result');
   const manifest = { model: 'register', config: {} } as Manifest;
   const report = defined(await measureRunStaleness(paths, manifest), 'nothing was measured');
   const judge = (text: string): string => {

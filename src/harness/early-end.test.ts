@@ -13,11 +13,15 @@ import type { RunPaths } from '../results/paths.ts';
 import { createRunDir } from '../results/run-dir.ts';
 import { planFaults } from './faults/plan.ts';
 import type { BackgroundChecker } from '../analysis/judge/live-checker.ts';
-import type { RunOptions } from './run-options.ts';
-import { executeRun } from './run.ts';
 import { FakeStore } from './testing/fake-store.ts';
 import { SimulatedClock } from './testing/simulated-clock.ts';
 import { IDLE_RUN_HOOKS } from './testing/idle-hooks.ts';
+import {
+  type SoleWorkloadOptions,
+  executeSoleWorkload,
+  toHarnessOptions,
+} from './testing/sole-workload.ts';
+import type { HarnessOptions } from './run-options.ts';
 
 const VIOLATION: FirstLiveViolation = { key: 'k1', sentence: 'planted', time: SECOND };
 
@@ -50,11 +54,11 @@ function fakeJudge() {
   return { judge, finished, find };
 }
 
-function setUp(change: Partial<RunOptions> = {}, specs = 'partition,kill') {
+function setUp(change: Partial<SoleWorkloadOptions> = {}, specs = 'partition,kill') {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
   const durationNs = 30 * SECOND;
-  const options: RunOptions = {
+  const options: SoleWorkloadOptions = {
     ...IDLE_RUN_HOOKS,
     seed: '7',
     target: store.createFakeTarget(),
@@ -79,7 +83,7 @@ function setUp(change: Partial<RunOptions> = {}, specs = 'partition,kill') {
     signal: new AbortController().signal,
     ...change,
   };
-  return { clock, store, options, go: () => clock.drive(executeRun(options)) };
+  return { clock, store, options, go: () => clock.drive(executeSoleWorkload(options)) };
 }
 
 function lines<T>(path: string): T[] {
@@ -106,7 +110,8 @@ describe('a violation found by the background checker', () => {
     const [first, second] = [fakeJudge(), fakeJudge()];
     const { clock, options, go } = setUp({
       judge: first.judge,
-      reconfigure: async (): Promise<RunOptions> => ({ ...options, judge: second.judge }),
+      reconfigure: async (): Promise<HarnessOptions> =>
+        toHarnessOptions({ ...options, judge: second.judge }),
     });
     void clock.sleep(8 * SECOND, new AbortController().signal).then(second.find);
     expect((await go()).endedEarly).toMatchObject({ type: 'violation' });
@@ -151,7 +156,8 @@ describe('the disk limit of a run', () => {
   function setUpWithLimit(maxBytes: number) {
     const { clock, store, options } = setUp();
     const usedBytes = async (): Promise<number> => (clock.now() / SECOND) * MIB;
-    const go = () => clock.drive(executeRun({ ...options, disk: { maxBytes, usedBytes } }));
+    const go = () =>
+      clock.drive(executeSoleWorkload({ ...options, disk: { maxBytes, usedBytes } }));
     return { clock, store, go };
   }
 

@@ -9,8 +9,8 @@ import { defined } from '../lib/assert.ts';
 import { SECOND } from '../lib/duration.ts';
 import { describeUntestedFailover } from '../report/text/faults.ts';
 import { isMarkerKey } from './marker-keys.ts';
-import type { RunOptions } from './run-options.ts';
 import { type FakeRunResult, planFault, runOnFakeStore } from './testing/fake-run.ts';
+import type { SoleWorkloadOptions } from './testing/sole-workload.ts';
 
 interface Flaws {
   /** A new leader refuses all requests for this many seconds. */
@@ -26,7 +26,11 @@ interface Flaws {
 const generated = (name: string, at = 1): PlannedFault =>
   planFault(name, at, 0.5, { word: name, untilFailover: true, seed: `${name} ${at}` });
 
-function run(plan: readonly PlannedFault[], flaws: Flaws, change: Partial<RunOptions> = {}) {
+function run(
+  plan: readonly PlannedFault[],
+  flaws: Flaws,
+  change: Partial<SoleWorkloadOptions> = {},
+) {
   return runOnFakeStore(plan, (store, clock) => {
     store.blocksElections = flaws.neverFailsOver === true;
     const writes: { term: number; key: unknown; value: unknown }[] = [];

@@ -7,8 +7,8 @@ import type { Completion, Invocation } from '../contracts/client.ts';
 import type { Target } from '../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { getOrCreate } from '../lib/get-or-create.ts';
-import type { RunOptions } from './run-options.ts';
 import { type FakeRunResult, planFault, runOnFakeStore } from './testing/fake-run.ts';
+import type { SoleWorkloadOptions } from './testing/sole-workload.ts';
 
 type Respond = (
   invocation: Invocation,
@@ -18,7 +18,7 @@ type Respond = (
 /** Runs on a fake store whose responses `respond` may replace. `sinceFinalNs` is negative under load. */
 function runWithResponses(
   respond: Respond,
-  more: Partial<Omit<RunOptions, 'target'>> & { readonly target?: Partial<Target> } = {},
+  more: Partial<Omit<SoleWorkloadOptions, 'target'>> & { readonly target?: Partial<Target> } = {},
 ): Promise<FakeRunResult> {
   return runOnFakeStore(more.plan ?? [], (store, clock) => {
     let finalNs = Infinity;

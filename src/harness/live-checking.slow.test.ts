@@ -11,10 +11,10 @@ import { defined } from '../lib/assert.ts';
 import { SECOND } from '../lib/duration.ts';
 import { createRunDir } from '../results/run-dir.ts';
 import { planFaults } from './faults/plan.ts';
-import { executeRun } from './run.ts';
 import { FakeStore } from './testing/fake-store.ts';
 import { IDLE_RUN_HOOKS } from './testing/idle-hooks.ts';
 import { SimulatedClock } from './testing/simulated-clock.ts';
+import { executeSoleWorkload } from './testing/sole-workload.ts';
 
 test.each([
   ['register', 'none'],
@@ -35,7 +35,7 @@ test.each([
   const capabilities = new Set(['processes', 'links'] as const);
   const faults = { specs, nemeses, capabilities, nodes: 3, seed, intervalNs: 5 * SECOND };
   const { events } = await clock.drive(
-    executeRun({
+    executeSoleWorkload({
       ...IDLE_RUN_HOOKS,
       judge,
       seed,

@@ -50,7 +50,7 @@ export interface LossCheckOptions extends Omit<AtRiskKeyRetainerOptions, 'mutati
   readonly hasFaults: boolean;
   readonly hasAudit?: boolean;
   /** The number of workloads that share the limits on marker keys and repeated reads. By default 1. */
-  readonly workloads?: number | undefined;
+  readonly workloads?: number;
   /** If true, no final reads follow a violation, so the checker must get a suspect key immediately. */
   readonly stopsOnViolation?: boolean;
 }

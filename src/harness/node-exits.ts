@@ -6,10 +6,10 @@ import { NODE_CRASHED, type TimestampedNodeExit } from '../results/cluster-log.t
 import { nodeLogPath } from '../results/paths.ts';
 import { FatalLineWatch } from './fatal-lines.ts';
 import type { RunFileWriters } from './run-files.ts';
-import type { RunOptions } from './run-options.ts';
+import type { HarnessOptions } from './run-options.ts';
 
 export interface NodeExitContext {
-  readonly options: Pick<RunOptions, 'clock' | 'target' | 'paths' | 'onNodeExit'>;
+  readonly options: Pick<HarnessOptions, 'clock' | 'target' | 'paths' | 'onNodeExit'>;
   readonly files: RunFileWriters;
   readonly onCrash: (node: string) => void;
   /** Ends the run with an error. */

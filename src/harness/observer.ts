@@ -66,7 +66,7 @@ export interface ClusterStatusPollerOptions {
     timeoutNs: number,
   ) => Promise<NodeStatus | ProbeFailure | undefined>;
   /** Probing is suspended while this returns true. */
-  readonly isMeasuring?: (() => boolean) | undefined;
+  readonly pausesProbes?: (() => boolean) | undefined;
   /** Writes an observation to `cluster.jsonl`. */
   readonly record: (event: ClusterEvent) => void;
   /** Returns the process id of a node that Gong started. */
@@ -96,10 +96,10 @@ export class ClusterStatusPoller {
 
   /** Probes until `signal` aborts. Each node has its own loop, so a slow node delays no other. */
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, nodes, isMeasuring = () => false } = this.#options;
+    const { clock, nodes, pausesProbes = () => false } = this.#options;
     const repeat = async (observe: () => Promise<void>): Promise<void> => {
       while (!signal.aborted) {
-        if (!isMeasuring()) await observe();
+        if (!pausesProbes()) await observe();
         const isFast = this.#fastProbeRequests > 0;
         await clock.sleep(isFast ? FAST_PROBE_INTERVAL_NS : PROBE_INTERVAL_NS, signal);
       }

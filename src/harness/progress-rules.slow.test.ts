@@ -6,12 +6,12 @@ import type { Completion, Invocation } from '../contracts/client.ts';
 import { nodeId } from '../contracts/names.ts';
 import type { NodeStatus, Target } from '../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
-import type { RunOptions } from './run-options.ts';
 import { planFault, runOnFakeStore } from './testing/fake-run.ts';
+import type { SoleWorkloadOptions } from './testing/sole-workload.ts';
 
 type Respond = (call: Invocation & { node: string; second: number }) => Completion | false;
 
-interface Setup extends Partial<RunOptions> {
+interface Setup extends Partial<SoleWorkloadOptions> {
   readonly status?: (node: string, second: number) => NodeStatus;
   readonly interruptSecond?: number;
 }
@@ -179,7 +179,7 @@ test.each([
   const { stalls } = await run(
     ({ f, node }) => isAudited && node === broken && f !== 'read' && FAIL,
     {
-      audit: { isolation: undefined, restart: undefined, omitted: [], hasWeakReads: false },
+      audit: { isolation: undefined, restart: undefined, omitted: [] },
       onStage: (stage) => void (isAudited ||= stage === 'audit'),
     },
   );

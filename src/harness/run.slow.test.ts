@@ -19,12 +19,12 @@ import { createRunDir } from '../results/run-dir.ts';
 import type { StatsFile } from '../analysis/statistics/load.ts';
 import { planFaults } from './faults/plan.ts';
 import type { RunProgress } from './progress.ts';
-import type { RunOptions, UncheckedRunResult, HarnessStage } from './run-options.ts';
-import { executeRun } from './run.ts';
+import type { UncheckedRunResult, HarnessStage } from './run-options.ts';
 import { FakeStore } from './testing/fake-store.ts';
 import { UserError } from '../lib/user-error.ts';
 import { SimulatedClock } from './testing/simulated-clock.ts';
 import { IDLE_RUN_HOOKS } from './testing/idle-hooks.ts';
+import { type SoleWorkloadOptions, executeSoleWorkload } from './testing/sole-workload.ts';
 
 const DURATION_NS = 20 * SECOND;
 const STAGES: readonly HarnessStage[] = ['up', 'settle', 'run', 'heal', 'final-reads', 'down'];
@@ -38,7 +38,7 @@ beforeEach(async () => {
 });
 afterEach(() => rmSync(results, { recursive: true, force: true }));
 
-function setUp(change: Partial<RunOptions> = {}, specs = 'partition,kill', seconds = 5) {
+function setUp(change: Partial<SoleWorkloadOptions> = {}, specs = 'partition,kill', seconds = 5) {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
   store.latencyNs = SECOND / 20;
@@ -52,7 +52,7 @@ function setUp(change: Partial<RunOptions> = {}, specs = 'partition,kill', secon
     durationNs: change.durationNs ?? DURATION_NS,
     intervalNs: seconds * SECOND,
   });
-  const options: RunOptions = {
+  const options: SoleWorkloadOptions = {
     ...IDLE_RUN_HOOKS,
     seed: '7',
     target: store.createFakeTarget(),
@@ -69,9 +69,9 @@ function setUp(change: Partial<RunOptions> = {}, specs = 'partition,kill', secon
     signal: abort.signal,
     ...change,
   };
-  const go = (): Promise<UncheckedRunResult> => clock.drive(executeRun(options));
+  const go = (): Promise<UncheckedRunResult> => clock.drive(executeSoleWorkload(options));
   const goWith = (members: Partial<Target>): Promise<UncheckedRunResult> =>
-    clock.drive(executeRun({ ...options, target: { ...options.target, ...members } }));
+    clock.drive(executeSoleWorkload({ ...options, target: { ...options.target, ...members } }));
   return { clock, store, abort, plan, go, goWith };
 }
 

@@ -6,14 +6,13 @@ import { classifyEvents } from '../analysis/anomalies/testing/simulated-run.ts';
 import type { Client, Completion } from '../contracts/client.ts';
 import { nodeId } from '../contracts/names.ts';
 import type { PlannedFault } from '../contracts/nemesis.ts';
-import type { Target } from '../contracts/target.ts';
 import { ScratchProject } from '../dev/testing/scratch-project.ts';
 import { defined } from '../lib/assert.ts';
 import { SECOND } from '../lib/duration.ts';
 import { locateWorkload } from '../results/workloads.ts';
 import { withKeyPrefix } from '../targets/key-prefix.ts';
 import type { AuditPlan } from './audit.ts';
-import type { SharedWorkloadOptions } from './run-options.ts';
+import type { WorkloadOptions } from './run-options.ts';
 import { executeOnFakeStore, planFault } from './testing/fake-run.ts';
 import type { FakeStore } from './testing/fake-store.ts';
 import { IDLE_RUN_HOOKS } from './testing/idle-hooks.ts';
@@ -22,7 +21,6 @@ const AUDIT: AuditPlan = {
   isolation: { kind: 'partition', shape: 'leader', mayOverlap: true },
   restart: { kind: 'kill', shape: 'all' },
   omitted: [],
-  hasWeakReads: false,
 };
 const FAULTS = [planFault('partition:leader', 1, 2), planFault('kill:one', 5, 1)];
 
@@ -32,30 +30,27 @@ interface Setup {
   /** Replaces the response to a read of this key of the store. */
   readonly flaw?: (key: string, served: Completion, store: FakeStore) => Completion;
   readonly refuses?: (key: string) => boolean;
-  readonly first?: Partial<SharedWorkloadOptions>;
+  readonly first?: Partial<WorkloadOptions>;
 }
 
 async function run({ plan = FAULTS, audit, flaw, refuses, first }: Setup) {
   const project = new ScratchProject();
   onTestFinished(() => project[Symbol.dispose]());
-  const workloads = [register, rwRegister].map((workload, i): SharedWorkloadOptions => {
+  const workloads = [register, rwRegister].map((workload, i) => {
     const paths = locateWorkload(project.root, workload.name);
     mkdirSync(paths.root, { recursive: true });
     const load = { concurrency: 3, keyOps: 50, values: undefined, ratePerSecond: undefined };
     const judge = { ...IDLE_RUN_HOOKS.judge };
-    const wrapTarget = (target: Target) => withKeyPrefix(target, `w${i + 1}-`);
     return {
       workload,
       load,
       paths,
-      audit,
       judge,
-      wrapTarget,
       onFinding: () => {},
       ...(i === 0 && first),
     };
   });
-  const { result, store } = await executeOnFakeStore(plan, (fake) => {
+  const { results, store } = await executeOnFakeStore(plan, (fake) => {
     const connect = (url: string): Client => {
       const client = fake.client(nodeId(new URL(url).host));
       const invoke: Client['invoke'] = async (invocation, deadlineNs) => {
@@ -66,9 +61,14 @@ async function run({ plan = FAULTS, audit, flaw, refuses, first }: Setup) {
       };
       return { ...client, invoke };
     };
+    const target = { ...fake.createFakeTarget(), connect };
+    const withTarget = (i: number): WorkloadOptions => ({
+      ...defined(workloads[i], 'no workload'),
+      target: withKeyPrefix(target, `w${i + 1}-`),
+    });
     return {
-      target: { ...fake.createFakeTarget(), connect },
-      workloads,
+      target,
+      workloads: [withTarget(0), withTarget(1)],
       audit,
       durationNs: 8 * SECOND,
     };
@@ -81,7 +81,7 @@ async function run({ plan = FAULTS, audit, flaw, refuses, first }: Setup) {
     );
     const options = { finalReadsNs, auditRoundsNs, hasWeakReads: false };
     const violations = await classifyEvents(workload.model, history, options);
-    const own = defined(result.workloads?.[i], 'a workload has no result');
+    const own = defined(results[i], 'a workload has no result');
     return { ...own, history, violations, gates: own.gateFailures.map(({ gate }) => gate) };
   });
   const [a, b] = await Promise.all(each);
@@ -125,7 +125,7 @@ test('a write that one workload misses does not end the audit of the other', asy
   const { a, b } = await run({
     plan: [planFault('partition:follower', 1, 1)],
     audit: AUDIT,
-    first: { audit: { ...AUDIT, hasWeakReads: true } },
+    first: { hasWeakReads: true },
     flaw: (key, served, store) =>
       key === 'w1-k1000000000' || (key === 'w2-k1000000000' && wasRestarted(store))
         ? { type: 'ok', value: null }

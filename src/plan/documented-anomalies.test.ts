@@ -6,8 +6,11 @@ import { ANOMALY_KINDS } from '../contracts/anomaly.ts';
 import type { ConsistencyPromise } from '../contracts/target.ts';
 import type { Workload } from '../contracts/workload.ts';
 import { findMalformedWeakness } from '../targets/file/definition.ts';
-import { documentedAnomalies, requireKnownFaults } from './documented-anomalies.ts';
-import { describeDocumentedAnomalies } from './system.ts';
+import {
+  documentedAnomalies,
+  requireKnownFaults,
+  describeDocumentedAnomalies,
+} from './documented-anomalies.ts';
 
 function documentedKinds(
   promise: ConsistencyPromise,
@@ -45,9 +48,9 @@ test('a consistency promise that allows lost writes also applies to transactions
     'lost-update',
     'stale-or-lost',
   ]);
-  expect(
-    describeDocumentedAnomalies({ promise, readMode: 'primary', workload: listAppend }),
-  ).toContain('a failover loses commits; that allows only lost-write');
+  expect(describeDocumentedAnomalies({ promise, workload: listAppend }, 'primary')).toContain(
+    'a failover loses commits; that allows only lost-write',
+  );
 });
 
 test('a documented weakness that lists faults applies only to runs with one of those faults', () => {
@@ -55,7 +58,7 @@ test('a documented weakness that lists faults applies only to runs with one of t
   const promise = { consistency: 'linearizable', weaknesses } as const;
   expect(documentedKinds(promise, register, 'kill')).toEqual(['dirty-read']);
   expect(documentedKinds(promise, register, 'pause')).toEqual([]);
-  expect(describeDocumentedAnomalies({ promise, readMode: 'safe', workload: register })).toBe(
+  expect(describeDocumentedAnomalies({ promise, workload: register }, 'safe')).toBe(
     'this target has a documented weakness with the fault kill: the log lags; that allows only dirty-read',
   );
 });

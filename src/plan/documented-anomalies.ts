@@ -8,7 +8,8 @@ import type { Workload } from '../contracts/workload.ts';
 import type { DocumentedAnomalies } from '../results/manifest.ts';
 import { isModulePath } from '../lib/module-path.ts';
 import { usageError } from '../lib/failure-message.ts';
-import { needsOf } from '../analysis/checks/table.ts';
+import { needsOf, WHOLE_HISTORY_CHECKS } from '../analysis/checks/table.ts';
+import { formatDuration } from '../lib/duration.ts';
 
 /** Returns the anomalies that the target's consistency promise allows for this workload. */
 export function documentedAnomalies(
@@ -134,4 +135,41 @@ export function requireKnownFaults(
       fix: 'correct survives, or "faults" in promises(); gong nemeses lists the valid faults',
     });
   }
+}
+
+/** Returns the workload's model, or its lagging model if the target promises only weaker reads. */
+export function selectModel(workload: Workload, { consistency }: ConsistencyPromise): string {
+  const { model, laggingModel = model, check = '' } = workload;
+  if (WHOLE_HISTORY_CHECKS.has(check) || isModulePath(check)) return check;
+  return consistency === 'linearizable' ? model : laggingModel;
+}
+
+export function describeDocumentedAnomalies(
+  { promise, workload }: { readonly promise: ConsistencyPromise; readonly workload: Workload },
+  readMode: string,
+): string | undefined {
+  const { weaknesses } = documentedAnomalies(promise, workload);
+  const isMeasured = selectModel(workload, promise) !== workload.model;
+  const descriptions = weaknesses.map((weakness) => {
+    const { allows, note, faults, windowNs } = weakness;
+    const article = weakness.needs === 'eviction' ? 'an' : 'a';
+    const condition =
+      weakness.needs === undefined ? '' : ` across ${article} ${weakness.needs.replace('-', ' ')}`;
+    const exception =
+      weakness.needsOldLeader === true
+        ? ' across a leader change, except after the leader was killed'
+        : condition;
+    const window = windowNs === undefined ? '' : `, for the last ${formatDuration(windowNs)}`;
+    const allowed = `that allows only ${allows.join(', ')}${exception}${window}`;
+    if (promise.weaknesses?.includes(weakness) === true) {
+      const noun = faults?.every(isFaultEffect) === true ? 'fault effect' : 'fault';
+      const scope = faults === undefined ? '' : ` with the ${noun} ${faults.join(' or ')}`;
+      return `this target has a documented weakness${scope}: ${note}; ${allowed}`;
+    }
+    return (
+      `with --read-mode ${readMode} this target is not linearizable: ${note}; ` +
+      (isMeasured ? 'staleness is measured and does not count as a violation' : allowed)
+    );
+  });
+  return descriptions.length === 0 ? undefined : descriptions.join('; and ');
 }

@@ -1,16 +1,20 @@
 import { expect, test } from 'vitest';
 import { lacksOneWayCuts } from '../clusters/docker/engine-limits.ts';
 import { DEFAULT_RUN_FLAGS } from '../lib/options/values.ts';
-import { adaptPlanToEngine, readRunConfig } from './run-config.ts';
+import { adaptPlanToEngine } from './faults/engine-limits.ts';
+import { planSoleWorkload } from './run-plan.ts';
 
 /** Returns the planned shapes before and after the probe of an engine without one-way cuts. */
 async function planShapes(nemesis: string): Promise<readonly (readonly string[])[]> {
   const flags = { ...DEFAULT_RUN_FLAGS, cluster: 'docker', nemesis, duration: '20m', seed: '1' };
-  const config = await readRunConfig(flags);
+  const config = await planSoleWorkload(flags);
   const probeEngineLimits = async () => [['partition:one-way', 'no module'] as const];
-  const clusterKind = { ...config.clusterKind, probeEngineLimits };
-  const adapted = await adaptPlanToEngine({ ...config, clusterKind }, flags, () => {});
-  return [config, adapted].map(({ plan }) => plan.map(({ shape }) => shape));
+  const clusterKind = { ...config.system.clusterKind, probeEngineLimits };
+  const adapted = await adaptPlanToEngine(
+    { ...config, system: { ...config.system, clusterKind } },
+    () => {},
+  );
+  return [config, adapted].map(({ faults }) => faults.planned.map(({ shape }) => shape));
 }
 
 test('a mix omits the shapes that the engine lacks, and a named one is refused', async () => {

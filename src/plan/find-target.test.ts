@@ -4,12 +4,12 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { buildSampleRequest } from '../clusters/launch-request.ts';
 import { commandOf } from '../dev/acceptance/message-programs.ts';
-import { readRunConfig, type RunFlags } from './run-config.ts';
-import { DEFAULT_RUN_FLAGS } from '../lib/options/values.ts';
+import { DEFAULT_RUN_FLAGS, type RunFlags } from '../lib/options/values.ts';
+import { planFlat } from '../dev/testing/flat-plan.ts';
 
 const client = commandOf('driver.mjs');
 const bin = commandOf('flood.mjs');
-const read = (flags: Partial<RunFlags>) => readRunConfig({ ...DEFAULT_RUN_FLAGS, ...flags });
+const read = (flags: Partial<RunFlags>) => planFlat({ ...DEFAULT_RUN_FLAGS, ...flags });
 
 test('--client and --start need no target, and the placeholders are quoted', async () => {
   const { target, nodes, settings } = await read({
@@ -48,7 +48,11 @@ test('a driver replaces only the clients of a built-in target or of a file', asy
 });
 
 test('Maelstrom nodes get lin-kv, and two of them can be partitioned', async () => {
-  const { workload, load, plan } = await read({
+  const {
+    workload,
+    load,
+    planned: plan,
+  } = await read({
     bin,
     nodes: '2',
     concurrency: '3n',

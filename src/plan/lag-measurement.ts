@@ -9,6 +9,7 @@ import type { SystemUnderTest } from './system.ts';
 import { formatDuration } from '../lib/duration.ts';
 import type { CatchUpRecord } from '../results/catch-up.ts';
 import type { SanityCheckFailure } from '../results/cluster-log.ts';
+import type { Workload } from '../contracts/workload.ts';
 
 /** Returns why read staleness cannot be measured for this workload, or undefined if it can. */
 export function whyNoStalenessMetric(
@@ -19,7 +20,9 @@ export function whyNoStalenessMetric(
   return values === undefined ? undefined : 'values are written more than once (--values)';
 }
 
-interface LagMeasurementInput extends Pick<SystemUnderTest, 'workload' | 'replicasBehind'> {
+interface LagMeasurementInput extends Pick<SystemUnderTest, 'replicasBehind'> {
+  readonly workload: Workload;
+  readonly isMeasurement: boolean;
   readonly thresholds: readonly Threshold[];
   readonly hasWeakReads: boolean;
 }
@@ -27,7 +30,7 @@ interface LagMeasurementInput extends Pick<SystemUnderTest, 'workload' | 'replic
 /** Decides whether the keys of a run outlive the lag, and how long the run waits for its nodes to catch up. */
 export function planLagMeasurement(
   flags: RunFlags,
-  { workload, replicasBehind, thresholds, hasWeakReads }: LagMeasurementInput,
+  { workload, replicasBehind, thresholds, hasWeakReads, isMeasurement }: LagMeasurementInput,
 ): {
   readonly load?: Pick<ClientLoadSettings, 'outlivesLag'>;
   readonly limits?: Partial<RunTimeouts>;
@@ -42,7 +45,8 @@ export function planLagMeasurement(
   if (flags.measuresLag === true) waitsNs.push(CATCH_UP_WAIT_NS);
   const hasLimit = waitsNs.length > 0;
   const needsCatchUp = hasLimit || workload.polling !== undefined || replicasBehind.length > 0;
-  const mayKeepKeys = hasWeakReads && flags.keyOps === DEFAULT_RUN_FLAGS.keyOps;
+  // Compared runs must draw the same operations, whatever their lag.
+  const mayKeepKeys = hasWeakReads && !isMeasurement && flags.keyOps === DEFAULT_RUN_FLAGS.keyOps;
   return {
     ...(workload.hasPermanentKeys !== true &&
       (hasLimit || mayKeepKeys) && { load: { outlivesLag: hasLimit ? 'always' : 'steady' } }),

@@ -7,10 +7,10 @@ import { rejectedOptionError } from '../harness/startup/rejected-option.ts';
 import { DEFAULT_RUN_FLAGS } from '../lib/options/values.ts';
 import { TARGETS } from '../targets/index.ts';
 import { natsLaunchSpec } from '../targets/nats/launch.ts';
-import { readRunConfig } from './run-config.ts';
+import { planFlat } from '../dev/testing/flat-plan.ts';
 
 const read = (target: string, ...set: readonly string[]) =>
-  readRunConfig({ ...DEFAULT_RUN_FLAGS, target, set: set.map((one) => `${target}.${one}`) });
+  planFlat({ ...DEFAULT_RUN_FLAGS, target, set: set.map((one) => `${target}.${one}`) });
 
 const temporary = () => mkdtempDisposableSync(path.join(tmpdir(), 'gong-options-'));
 
@@ -39,7 +39,7 @@ test.for([
   ['nats', 'syncInterval=10s', 'may-lose-unsynced-data'],
 ] as const)('%s with %s excuses losses after %s', async ([name, option, effect]) => {
   const set = [option === undefined ? 'etcd.server.unsafe-no-fsync=true' : `${name}.${option}`];
-  const { target, promise } = await readRunConfig({ ...DEFAULT_RUN_FLAGS, target: name, set });
+  const { target, promise } = await planFlat({ ...DEFAULT_RUN_FLAGS, target: name, set });
   expect(promise.weaknesses?.flatMap(({ faults = [] }) => faults)).toContain(effect);
   expect(target.survives ?? []).not.toContain('power');
 });
@@ -58,7 +58,7 @@ test.for([
 });
 
 test('an option that does not reach the servers of --endpoints excuses nothing', async () => {
-  const { promise, settingWarnings } = await readRunConfig({
+  const { promise, warnings: settingWarnings } = await planFlat({
     ...DEFAULT_RUN_FLAGS,
     target: 'postgres',
     endpoints: 'postgres://127.0.0.1:1',

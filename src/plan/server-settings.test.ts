@@ -3,13 +3,14 @@ import { endpointsCluster } from '../clusters/endpoints/endpoints-cluster.ts';
 import type { Target } from '../contracts/target.ts';
 import { UserError } from '../lib/user-error.ts';
 import { SAMPLE_PARSED_RUN_FLAGS } from '../dev/testing/run-flags.ts';
-import { readRunConfig, type RunConfig, type RunFlags } from './run-config.ts';
 import { collectEffectiveSettings } from '../experiments/run/recorded-settings.ts';
 import {
   adoptServerReportedSettings,
   adoptStackSettings,
   findChangedSettings,
 } from './server-settings.ts';
+import type { RunFlags } from '../lib/options/values.ts';
+import { planSoleWorkload, type RunPlan } from './run-plan.ts';
 
 const ENDPOINT = 'mysql://127.0.0.1:1';
 const FLAGS: RunFlags = {
@@ -22,46 +23,52 @@ const FLAGS: RunFlags = {
 
 type Read = NonNullable<Target['readServerSettings']>;
 
-async function plan(readServerSettings: Read, settleNs = 3600e9): Promise<RunConfig> {
-  const config = await readRunConfig(FLAGS);
-  return { ...config, limits: { settleNs }, target: { ...config.target, readServerSettings } };
+async function plan(readServerSettings: Read, settleNs = 3600e9, flags = FLAGS): Promise<RunPlan> {
+  const planned = await planSoleWorkload(flags);
+  const rules = { ...planned.rules, limits: { ...planned.rules.limits, settleNs } };
+  return changeTarget({ ...planned, rules }, { readServerSettings });
+}
+
+function changeTarget(planned: RunPlan, members: Partial<Target>): RunPlan {
+  const target = { ...planned.system.target, ...members };
+  return { ...planned, system: { ...planned.system, target } };
 }
 
 test('settings reported by the servers determine the isolation level and are recorded in the manifest', async () => {
   const reported = { 'mariadb.snapshotIsolation': 'true', 'mariadb.other': 'x' };
   const read = vi.fn<Read>().mockRejectedValueOnce(new Error('starting'));
   const planned = await plan(read.mockResolvedValue(reported));
-  expect(planned.isolation).toBe('read-committed');
-  const config = await adoptServerReportedSettings(planned, FLAGS);
+  expect(planned.workloads[0].isolation).toBe('read-committed');
+  const config = await adoptServerReportedSettings(planned);
   expect(read.mock.lastCall?.[0].explicitSettings).toEqual({
     'mariadb.isolation': 'repeatable-read',
   });
-  expect(config).toMatchObject({ isolation: 'snapshot-isolation', seed: planned.seed });
-  expect(config.settings).not.toHaveProperty(['mariadb.other']);
+  expect(config).toMatchObject({
+    workloads: [{ isolation: 'snapshot-isolation' }],
+    seed: planned.seed,
+  });
+  expect(config.system.settings).not.toHaveProperty(['mariadb.other']);
   expect(collectEffectiveSettings(FLAGS, config)).toMatchObject(reported);
 });
 
 test('a dry run contacts no server', async () => {
   const read = vi.fn<Read>();
-  const config = await adoptServerReportedSettings(await plan(read), { ...FLAGS, dryRun: true });
-  expect(config.serverSettings).toEqual({});
+  const config = await adoptServerReportedSettings(await plan(read, 0, { ...FLAGS, dryRun: true }));
+  expect(config.system.serverSettings).toEqual({});
   expect(read).not.toHaveBeenCalled();
 });
 
 test('a run whose server settings cannot be read ends at its first probe', async () => {
   const silent = await plan(() => Promise.reject(new Error('connection refused')), 0);
   await expect(
-    (await adoptServerReportedSettings(silent, FLAGS)).target.probe(ENDPOINT, 1),
+    (await adoptServerReportedSettings(silent)).system.target.probe(ENDPOINT, 1),
   ).rejects.toMatchObject({
     code: 'GONG-E033',
     why: 'connection refused',
   });
   const error = new UserError({ kind: 'usage', code: 'GONG-E570', what: '', why: '', fix: '' });
-  const refusing = await adoptServerReportedSettings(
-    await plan(() => Promise.reject(error)),
-    FLAGS,
-  );
-  await expect(refusing.target.probe(ENDPOINT, 1)).rejects.toBe(error);
+  const refusing = await adoptServerReportedSettings(await plan(() => Promise.reject(error)));
+  await expect(refusing.system.target.probe(ENDPOINT, 1)).rejects.toBe(error);
 });
 
 describe('the servers of a stack', () => {
@@ -74,17 +81,35 @@ describe('the servers of a stack', () => {
 
   test('determine the isolation level, and the run keeps its keys', async () => {
     const planned = await plan(() => Promise.resolve(ON));
-    expect(await adoptStackSettings(planned, FLAGS, cluster, signal)).toMatchObject({
-      isolation: 'snapshot-isolation',
-      settings: ON,
-      keyPrefix: planned.keyPrefix,
+    const revised = await adoptStackSettings(planned, cluster, signal);
+    expect(revised).toMatchObject({
+      workloads: [{ isolation: 'snapshot-isolation' }],
+      system: { settings: ON, keyPrefix: planned.system.keyPrefix },
     });
+    expect(revised?.faults).toBe(planned.faults);
+  });
+
+  test('give the same plan as those of --endpoints, so that a MariaDB replica may lag', async () => {
+    const endpoints = cluster.nodes.map((node) => cluster.url(node)).join();
+    const flags = { ...SAMPLE_PARSED_RUN_FLAGS, target: 'mariadb', endpoints, audit: true };
+    const planned = await plan(async () => ({ 'mariadb.galera': 'false' }), 0, flags);
+    const ofEndpoints = await adoptServerReportedSettings(planned);
+    const ofStack = await adoptStackSettings(planned, cluster, signal);
+    expect(planned.workloads[0].hasWeakReads).toBe(false);
+    expect(ofStack?.workloads).toMatchObject([
+      { hasWeakReads: true, load: { outlivesLag: 'steady' } },
+    ]);
+    expect([ofStack?.workloads, ofStack?.audit]).toEqual([
+      ofEndpoints.workloads,
+      ofEndpoints.audit,
+    ]);
   });
 
   test('have time to report a setting that the file announces', async () => {
     const planned = await plan(vi.fn<Read>().mockResolvedValueOnce(OFF).mockResolvedValue(ON));
-    const config = { ...planned, clusterKind: { ...planned.clusterKind, awaitedSettings: ON } };
-    expect((await adoptStackSettings(config, FLAGS, cluster, signal))?.serverSettings).toEqual(ON);
+    const clusterKind = { ...planned.system.clusterKind, awaitedSettings: ON };
+    const config = { ...planned, system: { ...planned.system, clusterKind } };
+    expect((await adoptStackSettings(config, cluster, signal))?.system.serverSettings).toEqual(ON);
   });
 
   test('have time to replicate their data', async () => {
@@ -93,22 +118,22 @@ describe('the servers of a stack', () => {
       .fn<() => Promise<boolean>>()
       .mockResolvedValueOnce(false)
       .mockResolvedValue(true);
-    const config = { ...planned, target: { ...planned.target, isReplicated } };
-    await adoptStackSettings(config, FLAGS, cluster, signal);
+    const config = changeTarget(planned, { isReplicated });
+    await adoptStackSettings(config, cluster, signal);
     expect(isReplicated).toHaveBeenCalledTimes(2);
   });
 
   test.each(['leader', 'follower'] as const)('are refused if each is a %s', async (role) => {
     const planned = await plan(() => Promise.resolve({}));
-    const target = { ...planned.target, onlyFollowersDial: true, probe: async () => ({ role }) };
+    const members = { onlyFollowersDial: true, probe: async () => ({ role }) };
     await expect(
-      adoptStackSettings({ ...planned, target }, FLAGS, cluster, signal, 0),
+      adoptStackSettings(changeTarget(planned, members), cluster, signal, 0),
     ).rejects.toMatchObject({ code: 'GONG-E815' });
   });
 
   test('must report the same settings at the end, unless they do not respond', async () => {
     const compare = async (read: Read) =>
-      findChangedSettings({ ...(await plan(read)), serverSettings: ON }, cluster, signal, 0);
+      findChangedSettings({ ...(await plan(read)).system, serverSettings: ON }, cluster, signal, 0);
     expect(await compare(() => Promise.resolve(OFF))).toMatchObject({
       code: 'GONG-E816',
       why: expect.stringContaining('mariadb.snapshotIsolation was true and is now false'),
@@ -123,12 +148,12 @@ describe('the servers of a stack', () => {
     ['GONG-E467', undefined],
   ])('that are refused with %s at the end give the error %s', async (code, expected) => {
     const refusal = new UserError({ kind: 'usage', code, what: 'refused', why: '', fix: '' });
-    const config = await plan(() => Promise.reject(refusal));
+    const { system: config } = await plan(() => Promise.reject(refusal));
     expect((await findChangedSettings(config, cluster, signal, 0))?.code).toBe(expected);
   });
 
   test('must not contradict a setting that they did not report at the start', async () => {
-    const config = { ...(await plan(() => Promise.resolve(OFF))), settings: ON };
+    const config = { ...(await plan(() => Promise.resolve(OFF))).system, settings: ON };
     expect((await findChangedSettings(config, cluster, signal, 0))?.code).toBe('GONG-E816');
   });
 });

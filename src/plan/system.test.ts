@@ -8,9 +8,10 @@ import { defined } from '../lib/assert.ts';
 import type { PlannedFault } from '../contracts/nemesis.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
 import { listFaultScripts } from './faults/scripts.ts';
-import { describeDocumentedAnomalies, selectModel, loadSystemUnderTest } from './system.ts';
 import { adaptShapesToTarget } from './faults/usable-faults.ts';
 import { DEFAULT_RUN_FLAGS, type RunFlags } from '../lib/options/values.ts';
+import { describeDocumentedAnomalies, selectModel } from './documented-anomalies.ts';
+import { planFlat } from '../dev/testing/flat-plan.ts';
 
 const register = defined(workloads.get('register'), 'the register workload');
 const staleness = defined(workloads.get('staleness'), 'the staleness workload');
@@ -52,7 +53,7 @@ function flags(change: Partial<RunFlags>): RunFlags {
   return { ...all, target: here(all.target) };
 }
 
-const read = (change: Partial<RunFlags>) => loadSystemUnderTest(flags(change), register);
+const read = (change: Partial<RunFlags>) => planFlat(flags({ workload: register.name, ...change }));
 
 test('the default system is five local Raft nodes without a key prefix', async () => {
   const system = await read({});
@@ -70,7 +71,9 @@ test('the default system is five local Raft nodes without a key prefix', async (
   ];
   expect(system.capabilities).toEqual(new Set([...broken, 'wipe', 'membership', 'leadership']));
   expect(system.keyPrefix).toBeUndefined();
-  expect(describeDocumentedAnomalies({ ...system, workload: register })).toBeUndefined();
+  expect(
+    describeDocumentedAnomalies({ ...system, workload: register }, system.readMode),
+  ).toBeUndefined();
 });
 
 test('clock faults reach any local process, and in containers only nodes that read the time through libc', async () => {
@@ -84,10 +87,10 @@ test('clock faults reach any local process, and in containers only nodes that re
 
 test('--read-mode stale weakens the consistency promise and selects the lagging model for the staleness workload', async () => {
   const system = await read({ readMode: 'stale' });
-  expect(describeDocumentedAnomalies({ ...system, workload: register })).toMatch(
+  expect(describeDocumentedAnomalies({ ...system, workload: register }, system.readMode)).toMatch(
     /--read-mode stale .* only stale-read$/,
   );
-  expect(describeDocumentedAnomalies({ ...system, workload: staleness })).toMatch(
+  expect(describeDocumentedAnomalies({ ...system, workload: staleness }, system.readMode)).toMatch(
     /staleness is measured/,
   );
   expect(selectModel(staleness, system.promise)).toBe('lagging-register');
@@ -98,8 +101,8 @@ test('--read-mode stale weakens the consistency promise and selects the lagging 
 test('a weak SQL level excuses violations of txn, but none of bank, which is checked at that level', async () => {
   const describeWeaknesses = async (name: string) => {
     const given = flags({ target: 'postgres', set: ['postgres.isolation=repeatable-read'] });
-    const workload = defined(workloads.get(name), 'the workload');
-    return describeDocumentedAnomalies(await loadSystemUnderTest(given, workload));
+    const plan = await planFlat({ ...given, workload: name });
+    return describeDocumentedAnomalies(plan, plan.readMode);
   };
   expect(await describeWeaknesses('txn')).toContain('no serial order');
   expect(await describeWeaknesses('bank')).toBeUndefined();

@@ -52,11 +52,11 @@ export interface Manifest {
   /** The name of the checker model. */
   readonly model: string;
   /** The isolation level for transactions. Absent if the run is checked for linearizability. */
-  readonly isolation?: IsolationLevel;
+  readonly isolation?: IsolationLevel | undefined;
   /** The level at which the clients' operations ran, if the store has levels. */
   readonly clientIsolation?: string | undefined;
   /** The anomalies that `--allow` tolerated at that level. */
-  readonly allow?: readonly string[];
+  readonly allow?: readonly string[] | undefined;
   /** The anomalies that the target documents. Absent in older runs. */
   readonly documented?: DocumentedAnomalies;
   /** The terms of each workload, by its name. Absent in older runs. */

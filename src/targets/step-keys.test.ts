@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Json } from '../../checker/index.ts';
 import { SAMPLE_PARSED_RUN_FLAGS } from '../dev/testing/run-flags.ts';
 import { ScratchProject } from '../dev/testing/scratch-project.ts';
-import { readRunConfig } from '../plan/run-config.ts';
+import { planFlat } from '../dev/testing/flat-plan.ts';
 
 /** A store in memory, which every client of the file shares. */
 const targetFile = (locate: string, respond = 'steps'): string => `
@@ -25,7 +25,7 @@ export const target = {
 
 async function connect(project: ScratchProject, source: string, workload: string) {
   const flags = { target: project.write('store.mjs', source), endpoints: 'http://127.0.0.1:1' };
-  const { target } = await readRunConfig({ ...SAMPLE_PARSED_RUN_FLAGS, ...flags, workload });
+  const { target } = await planFlat({ ...SAMPLE_PARSED_RUN_FLAGS, ...flags, workload });
   const client = target.connect(flags.endpoints, {
     readMode: 'default',
     model: 'txn-kv',

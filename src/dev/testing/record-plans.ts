@@ -6,7 +6,7 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { endpointsCluster } from '../../clusters/endpoints/endpoints-cluster.ts';
 import type { Target } from '../../contracts/target.ts';
-import type { RunOptions } from '../../harness/run-options.ts';
+import type { HarnessOptions, SessionOptions } from '../../harness/run-options.ts';
 
 export interface PlanRecordingRequest {
   /** Receives one line for each run. */
@@ -42,7 +42,7 @@ function pick(from: object, names: string): object {
   return Object.fromEntries(Object.entries(from).filter(([name]) => wanted.includes(name)));
 }
 
-/** Carries the options of a launch out of `RunOptions.up`. */
+/** Carries the options of a launch out of `HarnessOptions.up`. */
 class Launch extends Error {
   readonly fields: object;
 
@@ -78,7 +78,7 @@ function withoutServers(target: Target): Target {
 }
 
 /** Returns the form in which each function of the workload reaches a built-in client. */
-async function listRequests({ target, workload, readMode }: RunOptions): Promise<object[]> {
+async function listRequests({ target, workload, readMode }: SessionOptions): Promise<object[]> {
   if (!(IS_SERVERLESS in target)) return [];
   const requests = [];
   for (const f of workload.functions) {
@@ -94,7 +94,7 @@ function describeManifest(file: string): object {
   return { ...pick(manifest, MANIFEST_FIELDS), config: manifest.config };
 }
 
-async function describePlan(run: RunOptions): Promise<PlanSections> {
+async function describePlan(run: HarnessOptions): Promise<PlanSections> {
   const sections: PlanSections = {
     run: {
       ...pick(run, RUN_FIELDS),
@@ -103,12 +103,12 @@ async function describePlan(run: RunOptions): Promise<PlanSections> {
       audit: run.audit && pick(run.audit, 'isolation restart omitted'),
       seeksOverlap: run.seeksOverlap === true,
       rtt: run.roundTrips?.description,
-      isMeasured: (run.isMeasuring ?? run.loadController) !== undefined,
+      isMeasured: run.isMeasurement,
     },
     manifest: describeManifest(run.paths.manifest),
   };
-  for (const own of run.workloads ?? [undefined]) {
-    const options = own ? { ...run, ...own, target: own.wrapTarget(run.target) } : run;
+  for (const own of run.workloads) {
+    const options = { ...run, ...own };
     const { workload, judge, paths } = options;
     sections[`workload ${workload.name}`] = {
       ...pick(options, WORKLOAD_FIELDS),
@@ -122,7 +122,7 @@ async function describePlan(run: RunOptions): Promise<PlanSections> {
   return sections;
 }
 
-async function executeRun(options: RunOptions): Promise<never> {
+async function executeRun(options: HarnessOptions): Promise<never> {
   const { signal, paths } = options;
   const launch = await options.up(signal).then(
     () => ({}),
@@ -132,7 +132,7 @@ async function executeRun(options: RunOptions): Promise<never> {
   const { nodes } = JSON.parse(readFileSync(paths.manifest, 'utf8'));
   const urls = Array.from({ length: nodes }, (_, i) => `tcp://127.0.0.1:${i + 1}`);
   const changed = await options.reconfigure?.(endpointsCluster(urls), signal);
-  const atLoad = { launch, ...(await describePlan({ ...options, ...changed })) };
+  const atLoad = { launch, ...(await describePlan(changed ?? options)) };
   appendFileSync(request.file, `${JSON.stringify({ atStart, atLoad })}\n`);
   if (readFileSync(request.file, 'utf8').split('\n').length > request.runs)
     for (const pid of [commandPid, process.pid]) process.kill(pid, 'SIGKILL');

@@ -1,5 +1,4 @@
-import type { RunFlags } from '../../plan/run-config.ts';
-import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
+import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
 
 /** The parsed flags of `gong run --workload register --seed 7`. */
 export const SAMPLE_PARSED_RUN_FLAGS: RunFlags = {

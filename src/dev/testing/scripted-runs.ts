@@ -13,8 +13,8 @@ import {
   resolveRunFlags,
 } from '../../experiments/run/run.ts';
 import { runTrial } from '../../experiments/hunt/trial.ts';
-import type { RunFlags } from '../../plan/run-config.ts';
 import type { RunJson } from '../../report/json.ts';
+import type { RunFlags } from '../../lib/options/values.ts';
 
 const FAILED_THRESHOLD_RESULT = {
   text: 'p99 < 1ms',

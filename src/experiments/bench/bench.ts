@@ -15,9 +15,8 @@ import { sendErrors } from '../run/publish.ts';
 import { type RecordedRun, recordRun, type RunContext, type RunHooks } from '../run/record.ts';
 import { createRunDirWithManifest } from '../run/run.ts';
 import { hasOperations, recordFootprint } from '../guards/footprint.ts';
-import { describeDocumentedAnomalies } from '../../plan/system.ts';
 import { formatPlantedBugWarning } from '../run/text.ts';
-import type { RunProgressDisplay } from '../run/view.ts';
+import { type RunProgressDisplay, SILENT_VIEW } from '../run/view.ts';
 import {
   type BenchConfig,
   type BenchFlags,
@@ -46,8 +45,9 @@ import {
   sendStart,
 } from '../control.ts';
 import { summarizeStaleness } from '../../analysis/staleness/report.ts';
-import { findClientIsolation } from '../../plan/flags/isolation-flag.ts';
 import type { Shard } from '../../lib/shard.ts';
+import { describeDocumentedAnomalies } from '../../plan/documented-anomalies.ts';
+import { listPlanWarnings, findPlannedIsolation } from '../../plan/run-plan.ts';
 
 /** The variables of GitHub Actions, GitLab CI and Jenkins. */
 const CI_COMMIT_VARIABLES = ['GITHUB_SHA', 'CI_COMMIT_SHA', 'GIT_COMMIT'];
@@ -71,13 +71,13 @@ export async function runBench(
     formatForTerminal(describeBenchPlan(config, flags.dryRun), stream);
   if (flags.dryRun === true) {
     sendNote(control, plan);
-    for (const warning of config.run.settingWarnings) sendNote(control, `warning: ${warning}\n`);
-    const footprint = recordFootprint(run, false);
+    for (const warning of listPlanWarnings(run)) sendNote(control, `warning: ${warning}\n`);
+    const footprint = recordFootprint(run.system, false);
     const json = { ...benchSettingsForManifest(config), ...(footprint && { footprint }) };
     sendResult(control, json);
     return { exit: EXIT.pass, json };
   }
-  await run.clusterKind.requireAvailable?.();
+  await run.system.clusterKind.requireAvailable?.();
   sendStart(control, 'stopping and saving results (interrupt again to exit immediately)');
   const commit = flags.commit ?? (await findCommit());
   const series = { flags, argv, control, commit, plan, execute };
@@ -109,7 +109,7 @@ export async function runComparedBench(
   control: ExperimentControl,
 ): Promise<{ readonly exit: ExitCode; readonly directory: string }> {
   const config = await readBenchConfig(flags);
-  await config.run.clusterKind.requireAvailable?.();
+  await config.run.system.clusterKind.requireAvailable?.();
   const series = { flags, argv, control, commit: null, plan: '', execute: recordRun };
   const report = await runRepetition(series, config, undefined);
   return { exit: (await reportBench(report)).exit, directory: report.paths.root };
@@ -163,21 +163,23 @@ async function runRepetition(
   const load = { paths, clock, log, measured };
   const hooks: RunHooks = {
     nemeses: new Map(),
+    pausesProbes: config.isCounting,
     beside: (cluster, signal, current) =>
       runAllMeasurements({ ...load, config: { ...config, run: current } }, cluster, signal),
   };
   // The progress of the checked clients is not shown, since they only accompany the load.
   const view: RunProgressDisplay = {
-    progress: () => {},
+    ...SILENT_VIEW,
     stage(stage) {
       if (stage === 'up') log('starting the cluster\n');
     },
   };
-  const context = { config: run, flags: runFlags, paths, control, clock, hooks, view };
-  const recorded = await execute(context, measured);
+  const context = { plan: run, paths, control, clock, hooks, view };
+  const [recorded] = (await execute(context, measured)).workloads;
   const analyzed = await analyzeRun(
     { ...recorded, errors: [...early, ...recorded.errors] },
-    { ...context, flags: { ...runFlags, allowDocumented: true } },
+    context,
+    { honorsPromise: true },
   );
   const { results: facts, exit: known, errors, program } = analyzed;
   const { readyMs, ...collected } = measured;
@@ -194,13 +196,16 @@ async function runRepetition(
   const excused = isExcused ? facts.outcome.anomalies : undefined;
   // Not every workload has a measurable staleness.
   const staleness = isExcused ? await analyzed.reads.staleness().catch(() => undefined) : undefined;
-  const footprint = recordFootprint(run);
+  const footprint = recordFootprint(run.system);
   return {
     footprints: [
       ...(previous?.footprints ?? []),
       (await hasOperations(paths)) ? footprint : undefined,
     ],
-    runs: [...runs, { subject: run.target.name, exit: known, why, excused, directory: paths.root }],
+    runs: [
+      ...runs,
+      { subject: run.system.target.name, exit: known, why, excused, directory: paths.root },
+    ],
     paths,
     flags,
     control,
@@ -214,9 +219,11 @@ async function runRepetition(
     thresholds: shard === undefined ? config.thresholds : [],
     hasSuccessor: number < repetitions,
     notes: [
-      ...run.settingWarnings,
+      ...listPlanWarnings(run),
       ...config.warnings,
-      ...[describeDocumentedAnomalies(analyzed.config)].filter((note) => note !== undefined),
+      ...[describeDocumentedAnomalies(analyzed.plan.workloads[0], run.system.readMode)].filter(
+        (note) => note !== undefined,
+      ),
       ...(shard === undefined ? [] : [describeShard(shard, texts.length > 0)]),
     ],
     json: {
@@ -224,17 +231,17 @@ async function runRepetition(
       interrupted,
       directory: paths.root,
       seed: run.seed,
-      target: run.target.name,
+      target: run.system.target.name,
       program,
       commit,
-      nodes: run.nodes,
-      plantedBug: run.defect?.name ?? null,
+      nodes: run.system.nodes,
+      plantedBug: run.system.defect?.name ?? null,
       ...config.data,
       loadVersion: LOAD_VERSION,
       workers: config.workers,
       ...(config.workloadFile !== undefined && { workload: flags.workload ?? '' }),
-      rtt: run.roundTrips?.description,
-      isolation: findClientIsolation(run),
+      rtt: run.system.roundTrips?.description,
+      isolation: findPlannedIsolation(run),
       ...(config.warnings.length > 0 && { warnings: config.warnings }),
       ...(footprint && { footprint }),
       maxErrorRate: config.maxErrorRate,

@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { makeRandom } from '../../lib/prng.ts';
 import { type BenchFlags, readBenchConfig } from './config.ts';
+import { listPlanWarnings } from '../../plan/run-plan.ts';
 
 // The timeout is generous, because the first test loads all modules of the command.
 vi.setConfig({ testTimeout: 120_000 });
@@ -30,13 +31,16 @@ async function operations(text: string, target = 'raft'): Promise<readonly unkno
 
 test('a benchmark keeps the link proxies of a target that needs them', async () => {
   const { run } = await readBenchConfig({ ...FLAGS, target: 'patroni' });
-  expect(run.hasDirectLinks).toBe(false);
+  expect(run.system.hasDirectLinks).toBe(false);
 });
 
 test('gong bench defaults to three directly linked nodes, 1, 16 and 64 connections, and a baseline', async () => {
   const config = await readBenchConfig(FLAGS);
   expect(config).toMatchObject({ connections: [1, 16, 64], hasCeiling: true });
-  expect(config.run).toMatchObject({ nodes: 3, hasDirectLinks: true, plan: [] });
+  expect(config.run).toMatchObject({
+    system: { nodes: 3, hasDirectLinks: true },
+    faults: { planned: [] },
+  });
 });
 
 test.each([
@@ -46,10 +50,10 @@ test.each([
   [{ endpoints: 'http://127.0.0.1:1', set: ['etcd.protocol=grpc'] }, 'grpc'],
 ])('gong bench --target etcd with %j uses the protocol %s', async (flags, protocol) => {
   const { run, hasCeiling } = await readBenchConfig({ ...FLAGS, target: 'etcd', ...flags });
-  expect(run.settings['etcd.protocol']).toBe(protocol);
-  expect(run.settingWarnings).toEqual([]);
+  expect(run.system.settings['etcd.protocol']).toBe(protocol);
+  expect(listPlanWarnings(run)).toEqual([]);
   // Prepared requests and the bare server use HTTP/1.1, and would measure the gateway.
-  expect(run.target.requests !== undefined).toBe(protocol === 'gateway');
+  expect(run.system.target.requests !== undefined).toBe(protocol === 'gateway');
   expect(hasCeiling).toBe(protocol === 'gateway');
 });
 
@@ -123,7 +127,7 @@ test.each<[Partial<BenchFlags>, string]>([
 test('canary clients start operations together, and rarely during a measurement', async () => {
   const { run, onCounting } = await readBenchConfig(FLAGS);
   const options = { keyOps: 200, concurrency: 2, values: undefined };
-  const generator = run.workload.generator(options, makeRandom(1));
+  const generator = run.workloads[0].workload.generator(options, makeRandom(1));
   const draw = (client: number, nowNs: number) =>
     generator.next({ process: client, client, nowNs });
   expect(draw(0, 5).type).toBe('invoke');

@@ -4,15 +4,8 @@ import {
 } from '../../analysis/statistics/operation-counts.ts';
 import { listMeasuredFunctions, LOAD_VERSION } from './load/operations.ts';
 import type { Threshold } from '../../analysis/thresholds/threshold.ts';
-import { DEFAULT_RUN_TIMEOUTS } from '../../harness/run-options.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseIntegerFlag } from '../../plan/flags/flag-values.ts';
-import {
-  readRunConfig,
-  type RunConfig,
-  type RunFlags,
-  tuneForMeasurement,
-} from '../../plan/run-config.ts';
 import { adoptServerReportedSettings } from '../../plan/server-settings.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { splitVersion } from '../../targets/install/catalog.ts';
@@ -27,11 +20,13 @@ import {
   DEFAULT_RUN_FLAGS,
   listOptionsIn,
   pickOptions,
+  type RunFlags,
 } from '../../lib/options/values.ts';
 import { namesUserNodes } from '../../plan/cluster-kinds/index.ts';
 import { type BenchLoad, parseLoad, refuseDataFlags, type TimedLoadFlags } from './load-flags.ts';
 import { readYcsbLoad } from './ycsb-file.ts';
 import type { Manifest } from '../../results/manifest.ts';
+import { planSoleWorkload, type RunPlan, revisePlan } from '../../plan/run-plan.ts';
 
 export interface BenchFlags
   extends Pick<RunFlags, NamesIn<'bench'> | 'measuresLag'>, TimedLoadFlags, ShardFlags {
@@ -42,11 +37,12 @@ export interface BenchFlags
 }
 
 export interface BenchConfig extends BenchLoad, ShardSettings, WorkerSettings {
-  readonly run: RunConfig;
+  readonly run: RunPlan;
   /** The `gong run` flags that would start the same cluster. */
   readonly runFlags: RunFlags;
   /** Called when a measured interval starts or ends, so that the canary clients can back off. */
   readonly onCounting: (isCounting: boolean) => void;
+  readonly isCounting: () => boolean;
   /** Counts the operations that the canary clients have completed, excluding their final reads. */
   readonly canaryCounts: () => OperationCounts;
   /** The workload without the throttle of the canary clients. */
@@ -80,51 +76,45 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   const isCustom = module !== undefined;
   if (isCustom) refuseDataFlags(flags);
   const runFlags = await applyIsolation(toRunFlags(flags, module));
-  const planned = await readRunConfig(runFlags);
-  const config =
-    flags.dryRun === true ? planned : await adoptServerReportedSettings(planned, runFlags);
+  const planned = await planSoleWorkload(runFlags, { purpose: 'benchmark' });
+  const config = flags.dryRun === true ? planned : await adoptServerReportedSettings(planned);
+  const [{ system, rules }, [{ workload }]] = [config, config.workloads];
   const load = parseLoad(flags, file, config);
   const { operations } = load;
   const isOpen = (load.ratePerSecond ?? load.knee) !== undefined;
   const subjects = listMetricSubjects(
-    operations.map((one) => [
-      one.name,
-      isCustom ? config.workload.functions : listMeasuredFunctions(one),
-    ]),
+    operations.map((one) => [one.name, isCustom ? workload.functions : listMeasuredFunctions(one)]),
   );
   const repetitions = parseIntegerFlag('--repeat', flags.repeat ?? '1', {
     min: 1,
     max: REPETITIONS_MAX,
   });
   const hasPreparedRequests =
-    config.target.requests !== undefined &&
+    system.target.requests !== undefined &&
     operations.some(({ type }) => type !== 'ycsb' && type !== 'workload');
-  const canaries = new OperationCounter(
-    config.limits.operationNs ?? DEFAULT_RUN_TIMEOUTS.operationNs,
-  );
+  const canaries = new OperationCounter(rules.limits.operationNs);
   let isCounting = false;
   return {
     ...load,
-    run: {
-      ...tuneForMeasurement(config),
-      workload: createCanaryWorkload(config.workload, () => isCounting, canaries),
-      isMeasuring: () => isCounting,
-    },
+    run: revisePlan(config, {
+      wrapWorkload: (one) => createCanaryWorkload(one, () => isCounting, canaries),
+    }),
+    isCounting: () => isCounting,
     onCounting: (is) => (isCounting = is),
     canaryCounts: () => canaries.counts(),
     runFlags,
     subjects,
     warnings: file?.warnings ?? [],
     measuresLag: flags.measuresLag === true,
-    workload: config.workload,
-    workloadFile: isCustom ? config.workload.name : undefined,
-    ...parseWorkersFlag(flags.workers, config),
+    workload,
+    workloadFile: isCustom ? workload.name : undefined,
+    ...parseWorkersFlag(flags.workers, system),
     repetitions,
     thresholds: parseBenchThresholds(flags.threshold ?? [], subjects),
     ...parseShardFlags(
       flags,
       { repetitions, isKneeSearch: flags.knee !== undefined },
-      config.clusterKind,
+      system.clusterKind,
     ),
     hasCeiling: flags.ceiling && !isOpen && hasPreparedRequests && flags.startAt === undefined,
   };
@@ -133,7 +123,10 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
 /** In a run, `--isolation` selects a workload of transactions. The canary clients keep theirs. */
 async function applyIsolation({ isolation, ...flags }: RunFlags): Promise<RunFlags> {
   if (isolation === undefined) return flags;
-  const { target, workload } = await readRunConfig(flags);
+  const {
+    system: { target },
+    workloads: [{ workload }],
+  } = await planSoleWorkload(flags);
   if (target.isolation !== undefined) return { workload: workload.name, ...flags, isolation };
   throw usageError({
     code: 'GONG-E500',

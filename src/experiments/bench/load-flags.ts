@@ -8,7 +8,6 @@ import {
   parseRateFlag,
   requireOneOf,
 } from '../../plan/flags/flag-values.ts';
-import type { RunConfig } from '../../plan/run-config.ts';
 import { parseMaxErrorRate } from './error-rate.ts';
 import { KEY_DISTRIBUTIONS } from './load/keys.ts';
 import { LATENCY_QUANTILES, type LatencyBound } from './load/knee.ts';
@@ -17,6 +16,7 @@ import { type BenchOperation, KEY_COUNT_MAX, type KeySpaceSettings } from './loa
 import { findValueBytesMax, type IntegerRange, type ValueSizes } from './load/values.ts';
 import { parseOperations, toWorkloadMix } from './operations-flag.ts';
 import type { YcsbLoad } from './ycsb-file.ts';
+import type { RunPlan } from '../../plan/run-plan.ts';
 
 /** The flags of a load that a run lacks. Each selects that load in `gong compare` and `gong sweep`. */
 export const LOAD_FLAG_NAMES = [
@@ -83,7 +83,7 @@ const IN_FLIGHT_BYTES_MAX = 128 * 2 ** 20;
 export function parseLoad(
   given: TimedLoadFlags,
   file: YcsbLoad | undefined,
-  run: RunConfig,
+  run: RunPlan,
 ): BenchLoad {
   const flags = { ...file?.flags, ...given };
   const { rate, knee, isCompared } = flags;

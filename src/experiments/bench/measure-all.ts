@@ -38,6 +38,7 @@ import { formatProgressLine } from './text.ts';
 import { hasLaggingReplicas, probeVisibilityDuring } from './visibility-probe.ts';
 import { findValueBytesMax } from './load/values.ts';
 import { runSpotChecks } from './load/spot-checks.ts';
+import { narrowToWorkload } from '../../plan/run-plan.ts';
 
 /** The time to open connections and fill buffers before each measurement. */
 export const MEASUREMENT_LEAD_IN_MS = 300;
@@ -69,7 +70,7 @@ export async function runAllMeasurements(
   const { config, paths } = options;
   const { run, connections, warmUpMs, data } = config;
   const shards = config.shard?.count ?? 1;
-  const warmUp = warmUpMs > 0 ? countWarmUpConnections(run.target, connections) : 0;
+  const warmUp = warmUpMs > 0 ? countWarmUpConnections(run.system.target, connections) : 0;
   const loadPhase = Math.min(SETUP_CONNECTION_COUNT, data.keys);
   const sharing = {
     guards: shards,
@@ -95,10 +96,14 @@ async function loadAndMeasure(
   const { run, operations, data, startAtMs, warmUpMs } = config;
   const { figures, knees, unmeasured } = measured;
   const beganNs = clock.now();
-  const store = new BenchCluster(run.target, cluster, run.clusterKind.runsLocalPrograms);
+  const store = new BenchCluster(
+    run.system.target,
+    cluster,
+    run.system.clusterKind.runsLocalPrograms,
+  );
   await using owned = new AsyncDisposableStack();
-  const { keyPrefix, serverSettings, seed } = run;
-  const recipe = { flags: { ...config.runFlags, seed }, keyPrefix, serverSettings };
+  const [{ seed, purpose }, { keyPrefix, serverSettings: reported }] = [run, run.system];
+  const recipe = { flags: { ...config.runFlags, seed }, purpose, keyPrefix, reported };
   const processes = Array.from({ length: config.hasWorkerProcesses ? config.workers : 0 }, () =>
     owned.use(new LoadProcess(recipe)),
   );
@@ -110,7 +115,7 @@ async function loadAndMeasure(
   const answers = config.hasCeiling ? await captureCannedResponses(prepared) : undefined;
   let ceilingUrl: string | undefined;
   if (answers !== undefined) {
-    const { ports } = owned.use(await claimBareServerPort(run.basePort, run.nodes));
+    const { ports } = owned.use(await claimBareServerPort(run.system.basePort, run.system.nodes));
     const port = defined(ports[0], 'no port was claimed for the bare server');
     ceilingUrl = owned.use(await startBareServer({ directory: paths.logsDir, port, answers })).url;
   }
@@ -132,7 +137,12 @@ async function loadAndMeasure(
   const pool = new WorkerPool(
     processes.length > 0
       ? processes
-      : [new LoadGenerator({ ...run, workload: config.workload }, { ...setup, index: 0 })],
+      : [
+          new LoadGenerator(
+            narrowToWorkload(run, { ...run.workloads[0], workload: config.workload }),
+            { ...setup, index: 0 },
+          ),
+        ],
   );
   measured.readyMs = Date.now();
   if (startAtMs !== undefined) await waitForStart(startAtMs, { config, log }, signal);

@@ -2,8 +2,7 @@ import { YCSB_WORKLOADS } from './load/mix.ts';
 import { type BenchOperation, MIX_FUNCTIONS, type OperationMix } from './load/operations.ts';
 import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import type { RunConfig } from '../../plan/run-config.ts';
-import type { SystemUnderTest } from '../../plan/system.ts';
+import type { RunPlan } from '../../plan/run-plan.ts';
 
 /** The models under which operations can be measured, in order of preference. */
 const REGISTER_MODELS = ['cas-register', 'register'];
@@ -60,7 +59,7 @@ function parseMix(name: string): OperationMix | undefined {
  */
 export function parseOperations(
   text: string,
-  { target, readMode, promise }: Pick<SystemUnderTest, 'target' | 'readMode' | 'promise'>,
+  { system: { target, readMode }, workloads: [{ promise }] }: RunPlan,
 ): readonly BenchOperation[] {
   const names = text
     .split(',')
@@ -98,7 +97,10 @@ export function parseOperations(
 }
 
 /** Returns the operation that stands for all functions of a custom workload. */
-export function toWorkloadMix({ workload, readMode, load }: RunConfig): BenchOperation {
+export function toWorkloadMix({
+  system: { readMode },
+  workloads: [{ workload, load }],
+}: RunPlan): BenchOperation {
   const weigh = (functions: readonly string[]): number =>
     functions.reduce((sum, f) => sum + (load.settings?.[`weight.${f}`] ?? 1), 0);
   const readShare = 1 - weigh(workload.mutations) / weigh(workload.functions);

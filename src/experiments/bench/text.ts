@@ -34,9 +34,9 @@ import { findLongestErrorStallNs } from './thresholds.ts';
 import { findSlowestNode } from '../../analysis/staleness/visibility-summary.ts';
 import { buildVisibilityTable, formatVisibility } from '../../report/text/visibility.ts';
 import { describeDataSet } from './data-set.ts';
-import { findClientIsolation } from '../../plan/flags/isolation-flag.ts';
 import { describeDrift, findDrift } from '../../analysis/statistics/drift.ts';
 import { describeRoundTrips } from '../../plan/flags/round-trips.ts';
+import { findPlannedIsolation } from '../../plan/run-plan.ts';
 
 /** Above this CPU use by other programs, the results get a warning. */
 const BACKGROUND_LOAD_WARNING_CORES = 0.35;
@@ -47,8 +47,9 @@ const LATENCY_COLUMNS = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
 export function describeBenchPlan(config: BenchConfig, isDryRun = false): string {
   const { run, operations, connections, data, measuredMs, ratePerSecond, knee } = config;
   const { warmUpMs, repetitions, shard, startAtMs } = config;
-  const { nodes, target, clusterKind, seed } = run;
-  const isolation = findClientIsolation(run);
+  const { system, seed } = run;
+  const { nodes, target, clusterKind } = system;
+  const isolation = findPlannedIsolation(run);
   const pace =
     knee !== undefined
       ? `open loop, raising the rate until it violates ${knee.text}`
@@ -57,14 +58,14 @@ export function describeBenchPlan(config: BenchConfig, isDryRun = false): string
         : `open loop at ${ratePerSecond}/s`;
   return [
     `gong bench  seed ${seed}`,
-    `  cluster   ${clusterKind.describe(plural(nodes, `${target.name} node`), run)}, no faults`,
-    ...describeRoundTrips(run),
+    `  cluster   ${clusterKind.describe(plural(nodes, `${target.name} node`), system)}, no faults`,
+    ...describeRoundTrips(system),
     `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections to ${config.usesAllNodes ? 'all nodes' : 'one node'}`,
     config.workloadFile === undefined
       ? `  data      ${describeDataSet(data)}`
       : `  workload  ${config.workloadFile}`,
     ...(isolation === undefined ? [] : [`  isolation ${isolation}`]),
-    ...describeWrites(run, !isDryRun && repetitions === 1),
+    ...describeWrites(system, !isDryRun && repetitions === 1),
     `  each      ${formatDuration(measuredMs * 1e6)}${config.hasCeiling ? ', and half as long on a bare HTTP server' : ''}`,
     `  warm-up   ${warmUpMs === 0 ? 'none' : `${formatDuration(warmUpMs * 1e6)} for each operation`}`,
     ...(config.workers === 1 ? [] : [`  workers   ${config.workers} processes`]),

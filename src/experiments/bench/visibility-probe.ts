@@ -25,10 +25,10 @@ import type { CatchUpRecord } from '../../results/catch-up.ts';
 import { LineWriter } from '../../results/line-writer.ts';
 import { withKeyPrefix } from '../../targets/key-prefix.ts';
 import { findWorkloadMismatch } from '../../targets/workload-compatibility.ts';
-import type { RunConfig } from '../../plan/run-config.ts';
 import { allowsLag } from '../../plan/replicas.ts';
 import type { BenchCluster } from './load/store.ts';
 import type { LoadMeasurement } from '../../analysis/statistics/load-measurement.ts';
+import type { RunPlan } from '../../plan/run-plan.ts';
 
 /** The probe shares the store and the CPUs with the load, so it is lighter than that of `gong stale`. */
 const WRITES_PER_SECOND = 5;
@@ -36,7 +36,7 @@ const READS_PER_SECOND = { total: 80, perNodeMin: 20 };
 const CONNECTIONS_PER_NODE = 4;
 
 export interface VisibilityProbeOptions {
-  readonly run: RunConfig;
+  readonly run: RunPlan;
   readonly store: BenchCluster;
   readonly clock: Clock;
   /** The path of the probe's history. */
@@ -47,16 +47,21 @@ export interface VisibilityProbeOptions {
 }
 
 /** Whether the reads of a benchmark may lag even without a fault, so that the load can cause a lag. */
-export function hasLaggingReplicas(run: RunConfig): boolean {
+export function hasLaggingReplicas(run: RunPlan): boolean {
   // The probe lowers the throughput on a small machine, and a lone node has no replica to measure.
-  return (run.nodes > 1 || run.replicasBehind.length > 0) && canProbe(run) && mayLag(run);
+  return (
+    (run.system.nodes > 1 || run.system.replicasBehind.length > 0) && canProbe(run) && mayLag(run)
+  );
 }
 
-export function mayLag({ promise, replicasBehind }: RunConfig): boolean {
+export function mayLag({ system: { replicasBehind }, workloads: [{ promise }] }: RunPlan): boolean {
   return replicasBehind.length > 0 || allowsLag(promise);
 }
 
-export function canProbe({ target, promise, workload }: RunConfig): boolean {
+export function canProbe({
+  system: { target },
+  workloads: [{ promise, workload }],
+}: RunPlan): boolean {
   return (
     !isModulePath(workload.model) && findWorkloadMismatch(target, promise, visibility) === undefined
   );
@@ -75,10 +80,10 @@ export async function probeVisibilityDuring(
   const primary = await store.findPrimary();
   const replicas = store
     .listServingNodes()
-    .filter((node) => node !== primary || run.replicasBehind.includes(node));
+    .filter((node) => node !== primary || run.system.replicasBehind.includes(node));
   const nodes = replicas.length === 0 ? [primary] : replicas;
   const lag = new LagTracker(visibility);
-  const sink = new LineWriter(file, run.linesWaitMs);
+  const sink = new LineWriter(file, run.rules.linesWaitMs);
   const ended = new AbortController();
   const [backlogged, replayed] = [new Set(nodes), new AbortController()];
   const readsNs: number[] = [];
@@ -117,7 +122,7 @@ export async function probeVisibilityDuring(
       workload: visibility,
       nodes,
       mayLag: () => true,
-      renewsConnections: run.target.hasCostlyClients !== true,
+      renewsConnections: run.system.target.hasCostlyClients !== true,
       waitNs: CATCH_UP_WAIT_NS,
       firstProcess: polled.value,
       signal,
@@ -148,13 +153,13 @@ function createPorts(
   { run, store, clock }: VisibilityProbeOptions,
   recorder: HistoryRecorder,
 ): ClientDependencies {
-  const target = withKeyPrefix(run.target, 'visibility-');
-  const options = { readMode: run.readMode, model: visibility.model, inSessions: false };
+  const target = withKeyPrefix(run.system.target, 'visibility-');
+  const options = { readMode: run.system.readMode, model: visibility.model, inSessions: false };
   return {
     clock,
     recorder,
     connect: (node) => target.connect(store.url(node), options),
-    deadlineNs: run.limits.operationNs ?? DEFAULT_RUN_TIMEOUTS.operationNs,
+    deadlineNs: run.rules.limits.operationNs,
     pauseAfterFailNs: DEFAULT_RUN_TIMEOUTS.pauseAfterFailNs,
   };
 }
@@ -174,14 +179,14 @@ function pollNodes(
   const concurrency = polling.countClients(nodes.length, CONNECTIONS_PER_NODE);
   const readRate = Math.max(READS_PER_SECOND.perNodeMin, READS_PER_SECOND.total / nodes.length);
   const load = {
-    ...run.load,
+    ...run.workloads[0].load,
     concurrency,
     settings: { readRate },
     polling: { nodes: nodes.length, writesPerSecond: WRITES_PER_SECOND },
   };
   return runGeneratorOnClients({
     ...ports,
-    ...(run.target.hasCostlyClients !== true && {
+    ...(run.system.target.hasCostlyClients !== true && {
       connect: renewConnections(ports, polling, concurrency),
     }),
     generator: visibility.generator(load, makeRandom(run.seed)),

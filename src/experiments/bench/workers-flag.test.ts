@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
-import { loadSystemUnderTest } from '../../plan/system.ts';
+import { planRun } from '../../plan/run-plan.ts';
 import { parseWorkersFlag } from './workers-flag.ts';
 
-const raft = await loadSystemUnderTest({ ...DEFAULT_RUN_FLAGS, nodes: '3' }, undefined);
+const { system: raft } = await planRun({ ...DEFAULT_RUN_FLAGS, nodes: '3' });
 const custom = { ...raft, target: { ...raft.target, hasCustomClients: true } };
 
 test('the default number of workers follows the cores, except for custom clients', () => {

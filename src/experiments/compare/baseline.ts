@@ -37,11 +37,11 @@ import { type ComparisonOptions, reportNewFindings } from './pairs.ts';
 import { type ComparisonPlan, type CompareFlags } from './plan.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { plural } from '../../lib/text.ts';
-import { randomSeed } from '../../plan/run-config.ts';
 import { markFinished, markUnfinished } from '../outcome/unfinished.ts';
 import { type ExperimentControl, type ExperimentResult, sendResult } from '../control.ts';
 import { findMetricScope, selectMetrics } from './select-metrics.ts';
 import { benchSettingsForManifest } from '../bench/config.ts';
+import { randomSeed } from '../../plan/inputs.ts';
 
 /** The number of runs in a baseline. This many pairs usually resolve a small difference. */
 const BASELINE_RUN_COUNT = 50;

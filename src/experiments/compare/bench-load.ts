@@ -69,7 +69,7 @@ export async function createBenchTemplate(
 
 /** Every run has its own keys, so the data sets in a running cluster would add up. */
 export function listBenchWarnings({ config }: BenchTemplate): readonly string[] {
-  const footprint = recordFootprint(config.run, false);
+  const footprint = recordFootprint(config.run.system, false);
   if (footprint?.stays !== true || config.workloadFile !== undefined) return config.warnings;
   const fate = footprint.isRemovable
     ? 'Gong removes those of a run that passed before the next one, which causes work in the store'

@@ -22,7 +22,6 @@ import {
   type OverallOutcome,
 } from '../outcome/outcome.ts';
 import { publishReports, outcomeJunit } from '../outcome/publish.ts';
-import { randomSeed } from '../../plan/run-config.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import { locateProgram } from '../run/tested-program.ts';
 import { buildComparisonDocument, type ComparisonDocument } from './document.ts';
@@ -44,6 +43,7 @@ import {
   sendResult,
   wrapped,
 } from '../control.ts';
+import { randomSeed } from '../../plan/inputs.ts';
 
 /**
  * Implements `gong compare`: measures pairs of runs of two variants until the result is conclusive, or

@@ -1,8 +1,8 @@
 import type { RunProgress } from '../../harness/progress.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { progressBar } from '../../report/text/live-block.ts';
-import type { RunProgressDisplay } from '../run/view.ts';
-import { type ExperimentControl, sendProgress } from '../control.ts';
+import { type RunProgressDisplay, SILENT_VIEW } from '../run/view.ts';
+import { type ExperimentControl, sendProgress, nestControl } from '../control.ts';
 
 export const INTERRUPT_MESSAGE =
   'healing faults, stopping and reporting partial results (interrupt again to exit immediately)';
@@ -31,6 +31,7 @@ export function createRunView(
   label: ProgressLabel,
 ): RunProgressDisplay {
   return {
+    ...SILENT_VIEW,
     progressIntervalNs: 1_000_000_000,
     progress: (progress) => sendSeriesProgress(control, label, formatProgress(progress)),
     stage: () => sendSeriesProgress(control, label, progressBar(0, PROGRESS_BAR_COLUMNS)),
@@ -43,7 +44,7 @@ export function createBenchControl(
   label: ProgressLabel,
 ): ExperimentControl {
   return {
-    ...control,
+    ...nestControl(control),
     onEvent(event) {
       if (event.type === 'error') control.onEvent(event);
       if (event.type === 'note' && typeof event.text === 'string')

@@ -61,16 +61,20 @@ function explainObstacle(pair: readonly VariantRunOptions[]): string | undefined
   if (pair.some(({ bench }) => bench !== undefined))
     return 'two data sets would share the disk and the page cache';
   const configs = pair.map(({ config }) => config);
-  if (configs.some(({ plan }) => plan.length > 0)) return 'the runs have faults';
-  const loads = configs.map(({ durationNs, load }) => `${durationNs} ${load.ratePerSecond}`);
+  if (configs.some(({ faults }) => faults.planned.length > 0)) return 'the runs have faults';
+  const loads = configs.map(
+    ({ durationNs, workloads: [{ load }] }) => `${durationNs} ${load.ratePerSecond}`,
+  );
   if (new Set(loads).size > 1) return 'the variants differ in --duration or --rate';
-  const exclusive = configs.find(({ clusterKind }) => clusterKind.isExclusive === true);
+  const exclusive = configs
+    .map(({ system }) => system)
+    .find(({ clusterKind }) => clusterKind.isExclusive === true);
   return exclusive && `${exclusive.clusterKind.flag} supports one cluster at a time`;
 }
 
 function mayUseFixedResources({ config, flags }: VariantRunOptions): boolean {
-  if (!config.clusterKind.startsNodes) return false;
+  if (!config.system.clusterKind.startsNodes) return false;
   // A start command replaces the launch function that a target file has vouched for.
   if ((flags.start ?? flags.bin) !== undefined) return true;
-  return config.isUserTarget && config.target.simultaneous !== true;
+  return config.system.isUserTarget && config.system.target.simultaneous !== true;
 }

@@ -56,7 +56,7 @@ export async function runPairsUntilConclusive(
     ending,
     pairNs,
     method: plan.method,
-    unit: plan.variants.some(({ config }) => !config.clusterKind.startsNodes)
+    unit: plan.variants.some(({ config }) => !config.system.clusterKind.startsNodes)
       ? 'time-block'
       : 'cluster',
   });

@@ -14,9 +14,9 @@ import {
   type VariantRunOptions,
   type SeriesCommandLine,
 } from './series.ts';
-import type { RunFlags } from '../../plan/run-config.ts';
 import { findMetricScope, selectMetrics } from './select-metrics.ts';
 import type { LoadFlags } from '../bench/load-flags.ts';
+import type { RunFlags } from '../../lib/options/values.ts';
 
 export type PlannedVariant = VariantRunOptions & { readonly name: string };
 
@@ -60,7 +60,7 @@ export async function planComparison(
   };
   const sequential = await planBoth();
   const short = sequential.some(
-    ({ config, bench }) => config.plan.length > 0 || bench !== undefined,
+    ({ config, bench }) => config.faults.planned.length > 0 || bench !== undefined,
   )
     ? sequential
     : await planBoth(SIMULTANEOUS_RUN_SECONDS);

@@ -31,7 +31,7 @@ export function findMetricScope(variants: readonly VariantRunOptions[], named = 
   const isMeasurable = variants.every(({ config, flags, bench }) =>
     bench
       ? canProbe(config)
-      : whyNoStalenessMetric(config.workload.model, flags.values) === undefined,
+      : whyNoStalenessMetric(config.workloads[0].workload.model, flags.values) === undefined,
   );
   if (isLagMetric(named) && !isMeasurable) {
     throw usageError({
@@ -44,8 +44,8 @@ export function findMetricScope(variants: readonly VariantRunOptions[], named = 
   const load = variants[0]?.bench?.config;
   const loop = load?.ratePerSecond === undefined ? 'closed' : 'open';
   return {
-    hasFaults: variants.some(({ config }) => config.plan.length > 0),
-    functions: load?.subjects ?? variants[0]?.config.workload.functions ?? [],
+    hasFaults: variants.some(({ config }) => config.faults.planned.length > 0),
+    functions: load?.subjects ?? variants[0]?.config.workloads[0].workload.functions ?? [],
     pace: load && (load.knee === undefined ? loop : 'knee'),
     showsLag: isMeasurable && variants.some(({ config }) => mayLag(config)),
   };

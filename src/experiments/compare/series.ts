@@ -6,7 +6,6 @@ import { createPairMembers } from './pair-controller.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { exitCodeOf } from '../../lib/failure-message.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
-import { readRunConfig, type RunConfig, type RunFlags } from '../../plan/run-config.ts';
 import type { RunHooks } from '../run/record.ts';
 import { type PerformRunFunction, performRun, resolveRunFlags } from '../run/run.ts';
 import type { MeasuredRun } from './comparison-report.ts';
@@ -20,12 +19,13 @@ import {
 import { readMeasuredRun } from './measured-run.ts';
 import { isLagMetric, isThroughputMetric, type MetricDefinition } from './metrics.ts';
 import { makeRandom } from '../../lib/prng.ts';
-import { type ExperimentControl, sendStart, sendProgress, withoutResults } from '../control.ts';
+import { type ExperimentControl, sendStart, sendProgress, nestControl } from '../control.ts';
 import {
   type GivenOptions,
   pickOptions,
   omitOptions,
   mergeOptions,
+  type RunFlags,
 } from '../../lib/options/values.ts';
 import { optionsToArgs, parseRunArgs } from '../../lib/options/command-line.ts';
 import { addMaelstromDefaults } from '../../plan/implied-options.ts';
@@ -39,9 +39,11 @@ import {
 } from './bench-load.ts';
 import type { LoadFlags } from '../bench/load-flags.ts';
 import { runComparedBench } from '../bench/bench.ts';
-import { mergeSettingWarnings } from '../../plan/system.ts';
 import { removeStoredKeys } from '../remove-keys/remove-keys.ts';
 import { recordFootprint } from '../guards/footprint.ts';
+import { planSoleWorkload, type RunPlan, listPlanWarnings } from '../../plan/run-plan.ts';
+import type { RunPurpose } from '../../plan/purpose.ts';
+import { SILENT_VIEW } from '../run/view.ts';
 
 interface PlannedPairRun {
   /** 0 is the reference variant and 1 the candidate. */
@@ -74,14 +76,14 @@ export interface SeriesCommandLine<Flags extends FaultAndMetricFlags = FaultAndM
 export interface VariantRunOptions {
   readonly options: GivenOptions;
   readonly flags: RunFlags;
-  readonly config: RunConfig;
+  readonly config: RunPlan;
   /** Present with the load of a benchmark. `flags` and `config` then describe its canary clients. */
   readonly bench?: BenchTemplate;
 }
 
 export function listVariantWarnings(variants: readonly VariantRunOptions[]): readonly string[] {
   const ofLoad = variants.flatMap(({ bench }) => (bench ? listBenchWarnings(bench) : []));
-  return [...mergeSettingWarnings(variants), ...new Set(ofLoad)];
+  return [...listPlanWarnings(...variants.map(({ config }) => config)), ...new Set(ofLoad)];
 }
 
 /** Returns the command line, without `gong`, that performs one run of a variant. */
@@ -112,7 +114,7 @@ export async function createRunTemplate(
     return { options, bench, flags: bench.config.runFlags, config: bench.config.run };
   }
   const flags = resolveRunFlags({ options });
-  return { options, flags, config: await readRunConfig({ ...flags, seed: '0' }) };
+  return { options, flags, config: await planSoleWorkload({ ...flags, seed: '0' }) };
 }
 
 /** A series applies these options itself instead of passing them on to its runs. */
@@ -177,9 +179,8 @@ export class SeriesRunner {
   measureRun(run: SeriesRunSpec, label: ProgressLabel): Promise<MeasuredRun> {
     const { template, seed, resultsDir } = run;
     if (template.bench === undefined)
-      return this.#performAndMeasure(run, {
+      return this.#performAndMeasure(run, 'comparison', {
         view: createRunView(this.control, label),
-        seeksOverlap: true,
       });
     // The probe must burden all variants alike.
     const measuresLag = this.#metrics.some(({ name }) => isLagMetric(name));
@@ -189,7 +190,7 @@ export class SeriesRunner {
     return this.#measure(run, async () => {
       if (this.#loaded.length > 0) await removeStoredKeys(this.#loaded.splice(0), {}, control);
       const result = await runComparedBench(flags, argv, control);
-      const { stays, isRemovable } = recordFootprint(template.config, false) ?? {};
+      const { stays, isRemovable } = recordFootprint(template.config.system, false) ?? {};
       if (stays === true && isRemovable === true && result.exit === EXIT.pass)
         this.#loaded.push(result.directory);
       return result;
@@ -201,11 +202,14 @@ export class SeriesRunner {
     [first, second]: readonly [SeriesRunSpec, SeriesRunSpec],
     label: ProgressLabel,
   ): Promise<readonly [MeasuredRun, MeasuredRun]> {
-    const { durationNs, load } = first.template.config;
+    const {
+      durationNs,
+      workloads: [{ load }],
+    } = first.template.config;
     const onPhase = (phase: string): void => sendSeriesProgress(this.control, label, phase);
     onPhase('starting the clusters');
     // The phase of the pair replaces the progress of its runs.
-    const view = { progress: () => {}, stage: () => {} };
+    const view = SILENT_VIEW;
     const members = createPairMembers({
       clock: systemClock(),
       random: makeRandom(first.seed).fork('turns'),
@@ -219,7 +223,7 @@ export class SeriesRunner {
       const { loadController, leave } = members[i];
       // A sweep runs its reference beside a second copy.
       const scope = `${run.variant}-${first.variant === second.variant ? i : 0}`;
-      return this.#performAndMeasure(run, { view, loadController }, scope).finally(leave);
+      return this.#performAndMeasure(run, 'pair', { view, loadController }, scope).finally(leave);
     };
     const template = withSeparatePorts(second.template, first.template.config);
     const runs = await Promise.all([perform(first, 0), perform({ ...second, template }, 1)]);
@@ -229,6 +233,7 @@ export class SeriesRunner {
 
   #performAndMeasure(
     run: SeriesRunSpec,
+    purpose: RunPurpose,
     hooks: RunHooks,
     moduleScope?: string,
   ): Promise<MeasuredRun> {
@@ -241,9 +246,10 @@ export class SeriesRunner {
     const request = {
       options: { ...template.options, seed },
       unrecorded,
-      hooks: { ...hooks, isQuiet: true },
+      purpose,
+      hooks,
     };
-    return this.#measure(run, () => this.#perform(request, withoutResults(this.control)));
+    return this.#measure(run, () => this.#perform(request, nestControl(this.control)));
   }
 
   async #measure(
@@ -272,9 +278,9 @@ export class SeriesRunner {
 }
 
 /** If both clusters have the same `--base-port`, the second one takes the ports after the first. */
-function withSeparatePorts(template: VariantRunOptions, first: RunConfig): VariantRunOptions {
-  const { basePort, nodes, spares } = first;
-  if (basePort === undefined || basePort !== template.config.basePort) return template;
+function withSeparatePorts(template: VariantRunOptions, first: RunPlan): VariantRunOptions {
+  const { basePort, nodes, spares } = first.system;
+  if (basePort === undefined || basePort !== template.config.system.basePort) return template;
   const next = String(basePort + countRequiredPorts(nodes + spares));
   return { ...template, options: { ...template.options, basePort: next } };
 }

@@ -9,8 +9,8 @@ import type { ComparisonPlan } from './plan.ts';
 import { describeRunLoad, listLoadLines } from './load-text.ts';
 import type { VariantRunOptions } from './series.ts';
 import { benchSettingsForManifest } from '../bench/config.ts';
-import { findClientIsolation } from '../../plan/flags/isolation-flag.ts';
 import { collectEffectiveSettings } from '../run/recorded-settings.ts';
+import { findPlannedIsolation } from '../../plan/run-plan.ts';
 
 export function describeComparisonPlan(
   { variants, metrics, ...choice }: ComparisonPlan,
@@ -33,11 +33,11 @@ export function listPlannedLoadLines(
   const runs = variants.map(({ config, flags, bench }, variant) => ({
     variant,
     setup: describeRunLoad({
-      workload: config.workload.name,
-      nodes: config.nodes,
-      plan: config.plan,
-      ...(config.roundTrips && { rtt: config.roundTrips.description }),
-      clientIsolation: findClientIsolation(config) ?? config.isolation,
+      workload: config.workloads[0].workload.name,
+      nodes: config.system.nodes,
+      plan: config.faults.planned,
+      ...(config.system.roundTrips && { rtt: config.system.roundTrips.description }),
+      clientIsolation: findPlannedIsolation(config) ?? config.workloads[0].isolation,
       config: {
         ...collectEffectiveSettings(flags, config),
         ...(bench && benchSettingsForManifest(bench.config)),

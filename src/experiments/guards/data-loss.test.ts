@@ -6,7 +6,8 @@ import type { Footprint } from '../../contracts/footprint.ts';
 import { SAMPLE_PARSED_RUN_FLAGS } from '../../dev/testing/run-flags.ts';
 import { BASIC_FOOTPRINT } from '../../targets/footprint.ts';
 import { refuseDataLoss, refuseDataLossInSeries } from './data-loss.ts';
-import { readRunConfig, type RunFlags } from '../../plan/run-config.ts';
+import type { RunFlags } from '../../lib/options/values.ts';
+import { planSoleWorkload } from '../../plan/run-plan.ts';
 
 const directory = mkdtempSync(path.join(tmpdir(), 'gong-data-loss-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -28,10 +29,15 @@ const { signal } = new AbortController();
 /** Returns the configuration for a store with volatile data. Nothing connects to its endpoints. */
 async function configure(flags: Partial<RunFlags>, changes: Partial<Footprint> = {}) {
   const endpoints = 'http://127.0.0.1:1,http://127.0.0.2:1,http://127.0.0.3:1';
-  const config = await readRunConfig({ ...SAMPLE_PARSED_RUN_FLAGS, endpoints, ...flags });
+  const config = await planSoleWorkload({ ...SAMPLE_PARSED_RUN_FLAGS, endpoints, ...flags });
   const findVolatileData = async () => ({ finding: 'n1 has a cache', remedy: 'save it' });
   const footprint = { ...BASIC_FOOTPRINT, findVolatileData, ...changes };
-  return { ...config, limits: { settleNs: 0 }, target: { ...config.target, footprint } };
+  const { system, rules } = config;
+  return {
+    ...config,
+    rules: { ...rules, limits: { ...rules.limits, settleNs: 0 } },
+    system: { ...system, target: { ...system.target, footprint } },
+  };
 }
 
 test.each<[string, Partial<RunFlags>, Partial<Footprint>?]>([

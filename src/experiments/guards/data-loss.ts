@@ -8,8 +8,8 @@ import { usageError } from '../../lib/failure-message.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { unlessAborted } from '../../lib/unless-aborted.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { RunConfig } from '../../plan/run-config.ts';
 import { retry, toUserError, UNREACHABLE_ENDPOINTS_FIX } from '../../plan/server-settings.ts';
+import type { RunPlan } from '../../plan/run-plan.ts';
 
 type NamedFault = Pick<PlannedFault, 'kind' | 'shape'>;
 
@@ -23,13 +23,13 @@ const REQUEST_TIMEOUT_NS = 10 * SECOND;
  * @throws UserError: GONG-E910 (`usage`) if it finds such data, GONG-E033 if a server does not respond
  */
 export async function refuseDataLoss(
-  config: RunConfig,
+  plan: RunPlan,
   signal: AbortSignal,
   print: (text: string) => void,
 ): Promise<void> {
-  const { settleNs } = { ...DEFAULT_RUN_TIMEOUTS, ...config.limits };
+  const { settleNs } = { ...DEFAULT_RUN_TIMEOUTS, ...plan.rules.limits };
   const warnings = new Set<string>();
-  const search = () => searchOnce(config, [], signal, (clause) => void warnings.add(clause));
+  const search = () => searchOnce(plan, [], signal, (clause) => void warnings.add(clause));
   await unlessAborted(retry(search, settleNs, signal), signal).catch((cause: unknown) => {
     throw toUserError(cause, settleNs, UNREACHABLE_ENDPOINTS_FIX);
   });
@@ -45,28 +45,33 @@ export async function refuseDataLoss(
  * @throws UserError (`usage`, GONG-E910)
  */
 export async function refuseDataLossInSeries(
-  configs: readonly RunConfig[],
+  plans: readonly RunPlan[],
   signal: AbortSignal,
   drawable: readonly NamedFault[] = [],
 ): Promise<void> {
-  for (const config of configs) {
-    await searchOnce(config, drawable, signal, () => {}).catch((error: unknown) => {
+  for (const plan of plans) {
+    await searchOnce(plan, drawable, signal, () => {}).catch((error: unknown) => {
       if (error instanceof UserError && error.code === DATA_LOSS_ERROR_CODE) throw error;
     });
   }
 }
 
 async function searchOnce(
-  config: RunConfig,
+  plan: RunPlan,
   drawable: readonly NamedFault[],
   signal: AbortSignal,
   onUninspected: (clause: string) => void,
 ): Promise<void> {
-  const { target, clusterKind, endpoints: urls = [], plan, audit } = config;
+  const [{ target, clusterKind, endpoints: urls = [] }, { audit }] = [plan.system, plan];
   const { footprint } = target;
-  if (clusterKind.startsNodes || footprint === undefined || config.allowsDataLoss) return;
-  const faults = [...plan, ...drawable, audit?.isolation ?? [], audit?.restart ?? []].flat();
-  const fault = faults.find((one) => footprint.losesDataInFailover || mayRestartNode(config, one));
+  if (clusterKind.startsNodes || footprint === undefined || plan.rules.allowsDataLoss) return;
+  const faults = [
+    ...plan.faults.planned,
+    ...drawable,
+    audit?.isolation ?? [],
+    audit?.restart ?? [],
+  ].flat();
+  const fault = faults.find((one) => footprint.losesDataInFailover || mayRestartNode(plan, one));
   if (fault === undefined) return;
   const search = { urls, timeoutNs: REQUEST_TIMEOUT_NS, signal, onUninspected };
   const found = await footprint.findVolatileData(search);
@@ -79,7 +84,10 @@ async function searchOnce(
   });
 }
 
-function mayRestartNode({ nemeses, capabilities }: RunConfig, fault: NamedFault): boolean {
+function mayRestartNode(
+  { faults: { nemeses }, system: { capabilities } }: RunPlan,
+  fault: NamedFault,
+): boolean {
   const nemesis = nemeses.get(fault.kind);
   if (nemesis === undefined) return false;
   // A fault file may call `cluster.kill` without declaring an effect.

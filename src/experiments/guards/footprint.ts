@@ -9,6 +9,7 @@ import { BASIC_FOOTPRINT } from '../../targets/footprint.ts';
 import { KEY_PREFIX_STEM } from '../../targets/key-prefix.ts';
 import { type ExperimentControl, sendNote, wrapped } from '../control.ts';
 import type { SystemUnderTest } from '../../plan/system.ts';
+import type { RunPlan } from '../../plan/run-plan.ts';
 
 type System = Pick<SystemUnderTest, 'target' | 'clusterKind' | 'keyPrefix'>;
 
@@ -55,8 +56,8 @@ export function describeWrites(system: System, hasPrefix: boolean): readonly str
 }
 
 /** Adds the lines `writes` to the plan of a command that performs many runs. */
-export function sendSeriesWrites(control: ExperimentControl, systems: readonly System[]): void {
-  const lines = new Set(systems.flatMap((system) => describeWrites(system, false)));
+export function sendSeriesWrites(control: ExperimentControl, plans: readonly RunPlan[]): void {
+  const lines = new Set(plans.flatMap(({ system }) => describeWrites(system, false)));
   for (const line of lines) sendNote(control, wrapped(`${line}\n`));
 }
 
@@ -90,10 +91,10 @@ export function describeRemainingKeys(
 /** Ends the output of a command whose runs are stored below the directory. */
 export function sendRemainingKeys(
   control: ExperimentControl,
-  systems: readonly System[],
+  plans: readonly RunPlan[],
   directory: string,
 ): void {
-  const records = systems.map((system) => recordFootprint(system, false));
+  const records = plans.map(({ system }) => recordFootprint(system, false));
   const sentence = describeRemainingKeys(records, directory);
   if (sentence !== undefined) sendNote(control, `keys: ${sentence}\n`);
 }

@@ -5,10 +5,11 @@ import { SAMPLE_PARSED_RUN_FLAGS } from '../../dev/testing/run-flags.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { forecastHistorySize, GrowthForecast } from './forecast.ts';
-import { readRunConfig, type RunFlags } from '../../plan/run-config.ts';
+import type { RunFlags } from '../../lib/options/values.ts';
+import { planSoleWorkload } from '../../plan/run-plan.ts';
 
 const configure = (flags: Partial<RunFlags>) =>
-  readRunConfig({ ...SAMPLE_PARSED_RUN_FLAGS, ...flags });
+  planSoleWorkload({ ...SAMPLE_PARSED_RUN_FLAGS, ...flags });
 
 test.each<[Partial<RunFlags>, unknown]>([
   [{ rate: '2000/s', duration: '10s' }, undefined],
@@ -21,7 +22,9 @@ test.each<[Partial<RunFlags>, unknown]>([
 ])('the size of the history is predicted before a run with %j', async (flags, expected) => {
   using project = new ScratchProject();
   const directory = join(project.root, 'not/yet/created');
-  expect(await forecastHistorySize(await configure(flags), directory)).toEqual(expected);
+  expect(await forecastHistorySize(await configure({ ...flags, resultsDir: directory }))).toEqual(
+    expected,
+  );
 });
 
 /** Returns the notes of the first minute of a run whose history grows by 10 KiB per second. */
@@ -30,8 +33,8 @@ async function observeFirstMinute(flags: Partial<RunFlags>): Promise<readonly st
   const history = join(project.root, 'history.jsonl');
   const notes: string[] = [];
   const forecast = new GrowthForecast({
-    config: await configure(flags),
-    history,
+    plan: await configure(flags),
+    histories: [history],
     directories: [project.root],
     note: (text) => void notes.push(text),
   });

@@ -2,8 +2,10 @@ import { diskReserveBytes } from '../../harness/disk-budget.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import { measureDiskUsage, readFileSystem } from '../../results/disk-use.ts';
-import type { RunConfig } from '../../plan/run-config.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
+import { type RunPlan, sumLoads } from '../../plan/run-plan.ts';
+import type { WorkloadPlan } from '../../plan/workloads.ts';
+import type { RunRules } from '../../plan/rules.ts';
 
 /** The typical size of the two lines of an operation in the history. */
 const HISTORY_BYTES_PER_OPERATION = { plain: 220, transaction: 390 };
@@ -18,13 +20,8 @@ const FIRST_SAMPLE_NS = 4 * SECOND;
 /** Each measurement of the growth takes this many times as long as the run before it. */
 const SAMPLE_TIME_FACTOR = 3;
 
-type ForecastConfig = Pick<
-  RunConfig,
-  'budget' | 'durationNs' | 'isolation' | 'load' | 'maxDiskBytes' | 'workload'
->;
-
 /** Returns the size of the longest history that `--budget` can check; Infinity if any can be. */
-function checkableBytesMax({ workload, isolation, budget }: ForecastConfig): number {
+function checkableBytesMax({ budget }: RunRules, { workload, isolation }: WorkloadPlan): number {
   if (workload.hasPermanentKeys === true)
     return budget.memoryBytes / MEMORY_PER_HISTORY_BYTE.permanentKeys;
   // At the strictest level, a bank is checked key by key.
@@ -35,20 +32,25 @@ function checkableBytesMax({ workload, isolation, budget }: ForecastConfig): num
     : Infinity;
 }
 
-function estimateHistoryBytes({ workload, durationNs }: ForecastConfig, perSecond: number): number {
-  const kind = workload.functions.includes('txn') ? 'transaction' : 'plain';
-  return (HISTORY_BYTES_PER_OPERATION[kind] * perSecond * durationNs) / SECOND;
+function estimateRate({ workloads }: RunPlan, { load }: WorkloadPlan): number {
+  return load.ratePerSecond ?? Math.round(CLOSED_LOOP_RATE_PER_SECOND / workloads.length);
+}
+
+function estimateHistoryBytes(plan: RunPlan, own: WorkloadPlan): number {
+  const kind = own.workload.functions.includes('txn') ? 'transaction' : 'plain';
+  return (HISTORY_BYTES_PER_OPERATION[kind] * estimateRate(plan, own) * plan.durationNs) / SECOND;
 }
 
 /** Returns a warning if the checker cannot hold the history. By default, its size is estimated. */
 export function warnOfUncheckableLength(
-  config: ForecastConfig,
+  plan: RunPlan,
+  own: WorkloadPlan,
   historyBytes?: number,
 ): string | undefined {
-  const { workload, load, durationNs } = config;
-  const rate = load.ratePerSecond ?? CLOSED_LOOP_RATE_PER_SECOND;
-  const bytes = historyBytes ?? estimateHistoryBytes(config, rate);
-  const share = checkableBytesMax(config) / bytes;
+  const [{ durationNs }, { workload }] = [plan, own];
+  const rate = estimateRate(plan, own);
+  const bytes = historyBytes ?? estimateHistoryBytes(plan, own);
+  const share = checkableBytesMax(plan.rules, own) / bytes;
   if (share >= 1) return undefined;
   const pace = historyBytes === undefined ? `${rate} operations/s` : 'the current rate';
   return (
@@ -59,16 +61,13 @@ export function warnOfUncheckableLength(
 }
 
 /** Predicts the size of the history before the run. A closed loop has no known rate yet. */
-export async function forecastHistorySize(
-  config: ForecastConfig,
-  resultsDir: string,
-): Promise<string | undefined> {
-  const { ratePerSecond } = config.load;
-  if (ratePerSecond === undefined) return undefined;
-  const bytes = estimateHistoryBytes(config, ratePerSecond);
+export async function forecastHistorySize(plan: RunPlan): Promise<string | undefined> {
+  if (sumLoads(plan).ratePerSecond === undefined) return undefined;
+  const { resultsDir } = plan.inputs.flags;
+  const bytes = plan.workloads.reduce((sum, one) => sum + estimateHistoryBytes(plan, one), 0);
   const { freeBytes = Infinity } = (await readFileSystem(resultsDir)) ?? {};
   const volume = { directory: resultsDir, freeBytes, usedBytes: 0, furtherBytes: bytes };
-  const problem = describeShortage(config, [volume], 0);
+  const problem = describeShortage(plan, [volume], 0);
   if (problem === undefined && bytes < NOTABLE_DISK_BYTES) return undefined;
   return `the history will take about ${formatSize(bytes)}${problem ?? ''}`;
 }
@@ -84,7 +83,7 @@ interface VolumeForecast {
 
 /** Returns the end of a sentence that names the first limit that the run will reach, if any. */
 function describeShortage(
-  { durationNs, maxDiskBytes = Infinity }: ForecastConfig,
+  { durationNs, rules: { maxDiskBytes = Infinity } }: RunPlan,
   volumes: readonly VolumeForecast[],
   elapsedNs: number,
 ): string | undefined {
@@ -114,8 +113,9 @@ function formatRoughly(ns: number): string {
 }
 
 export interface GrowthForecastOptions {
-  readonly config: ForecastConfig;
-  readonly history: string;
+  readonly plan: RunPlan;
+  /** The history of each workload. */
+  readonly histories: readonly string[];
   /** The run directory, and the data directory of the nodes. */
   readonly directories: readonly string[];
   readonly note: (text: string) => void;
@@ -126,21 +126,25 @@ export class GrowthForecast {
   readonly #options: GrowthForecastOptions;
   readonly #reported = new Set<'size' | 'shortage' | 'length'>();
   #dueNs = FIRST_SAMPLE_NS;
-  /** The sizes of the history and of each directory. */
+  /** The sizes of each history, and then of each directory. */
   #last: { readonly elapsedNs: number; readonly sizes: readonly number[] } | undefined;
 
   constructor(options: GrowthForecastOptions) {
     this.#options = options;
-    if (warnOfUncheckableLength(options.config) !== undefined) this.#reported.add('length');
+    const { plan } = options;
+    if (plan.workloads.some((one) => warnOfUncheckableLength(plan, one) !== undefined))
+      this.#reported.add('length');
   }
 
   /** Takes a measurement if one is due. Rejects if the files cannot be measured. */
   async observe(elapsedNs: number): Promise<void> {
-    const { config, history, directories } = this.#options;
-    const leftNs = config.durationNs - elapsedNs;
+    const { plan, histories, directories } = this.#options;
+    const leftNs = plan.durationNs - elapsedNs;
     if (elapsedNs < this.#dueNs || leftNs <= 0) return;
     this.#dueNs = SAMPLE_TIME_FACTOR * elapsedNs;
-    const sizes = await Promise.all([history, ...directories].map((it) => measureDiskUsage([it])));
+    const sizes = await Promise.all(
+      [...histories, ...directories].map((it) => measureDiskUsage([it])),
+    );
     const last = this.#last;
     this.#last = { elapsedNs, sizes };
     if (last === undefined) return;
@@ -152,7 +156,7 @@ export class GrowthForecast {
     const byDevice = new Map<number | undefined, VolumeForecast>();
     for (const [i, directory] of directories.entries()) {
       const { device, freeBytes = Infinity } = (await readFileSystem(directory)) ?? {};
-      const own = { directory, freeBytes, ...predict(i + 1) };
+      const own = { directory, freeBytes, ...predict(histories.length + i) };
       const both = [byDevice.get(device) ?? [], own].flat();
       const [usedBytes, furtherBytes] = [sumOf(both, 'usedBytes'), sumOf(both, 'furtherBytes')];
       byDevice.set(device, { ...(byDevice.get(device) ?? own), usedBytes, furtherBytes });
@@ -160,11 +164,13 @@ export class GrowthForecast {
     const volumes = [...byDevice.values()];
     const bytes = sumOf(volumes, 'usedBytes') + sumOf(volumes, 'furtherBytes');
     const size = `at the current rate, the run will write about ${formatSize(bytes)}`;
-    const shortage = describeShortage(config, volumes, elapsedNs);
+    const shortage = describeShortage(plan, volumes, elapsedNs);
     if (shortage !== undefined) this.#report('shortage', `${size}${shortage}`);
     else if (bytes >= NOTABLE_DISK_BYTES) this.#report('size', size);
-    const { usedBytes, furtherBytes } = predict(0);
-    this.#report('length', warnOfUncheckableLength(config, usedBytes + furtherBytes));
+    for (const [i, one] of plan.workloads.entries()) {
+      const { usedBytes, furtherBytes } = predict(i);
+      this.#report('length', warnOfUncheckableLength(plan, one, usedBytes + furtherBytes));
+    }
   }
 
   #report(kind: 'size' | 'shortage' | 'length', text: string | undefined): void {

@@ -10,7 +10,6 @@ import { formatPercent } from '../../lib/text.ts';
 import { unlessAborted } from '../../lib/unless-aborted.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { findFootprint, formatRemovalCommand } from './footprint.ts';
-import type { RunConfig } from '../../plan/run-config.ts';
 import {
   describeQuota,
   type FullStoreSign,
@@ -18,6 +17,7 @@ import {
   QUOTA_SHARE_MAX,
   QuotaGuard,
 } from './quota-guard.ts';
+import { type RunPlan, sumLoads } from '../../plan/run-plan.ts';
 
 export const FULL_STORE_ERROR_CODE = 'GONG-E911';
 /** Other clients of the store use the quota too. */
@@ -25,19 +25,14 @@ const READ_INTERVAL_MS = 1000;
 const READ_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'scan', 'list', 'watch']);
 const NOT_SENT: Completion = { type: 'fail', error: 'not sent, because the store is nearly full' };
 
-type GuardedRun = Pick<
-  RunConfig,
-  'target' | 'clusterKind' | 'endpoints' | 'keyPrefix' | 'allowsDataLoss'
->;
-
 /** Returns undefined if Gong starts the cluster. */
 export function createQuotaGuard(
-  run: GuardedRun,
+  { system, rules }: RunPlan,
   load: Pick<GuardedLoad, 'guards' | 'connections' | 'valueBytes'>,
   getCluster: () => Cluster | undefined = () => undefined,
 ): QuotaGuard | undefined {
-  const footprint = findFootprint(run);
-  const { endpoints: urls = [], allowsDataLoss: allowsEviction } = run;
+  const footprint = findFootprint(system);
+  const [{ endpoints: urls = [] }, { allowsDataLoss: allowsEviction }] = [system, rules];
   const listUrls = (): readonly string[] => {
     const cluster = getCluster();
     return cluster?.nodes.map((node) => cluster.url(node)) ?? urls;
@@ -53,32 +48,32 @@ export function admitOperation(guard: QuotaGuard, { f, value }: Invocation): boo
 
 /** Guards the clients of a run, from their start until `end` is called. */
 export class RunQuotaWatch {
-  readonly #config: RunConfig;
+  readonly #plan: RunPlan;
   readonly #directory: string;
   readonly #guard: QuotaGuard;
   readonly #ended = new AbortController();
 
   /** Returns undefined if Gong starts the cluster. */
   static create(
-    config: RunConfig,
+    plan: RunPlan,
     directory: string,
     getCluster: () => Cluster | undefined,
   ): RunQuotaWatch | undefined {
-    const load = { guards: 1, connections: config.load.concurrency, valueBytes: 0 };
-    const guard = createQuotaGuard(config, load, getCluster);
-    return guard && new RunQuotaWatch(config, directory, guard);
+    const load = { guards: 1, connections: sumLoads(plan).concurrency, valueBytes: 0 };
+    const guard = createQuotaGuard(plan, load, getCluster);
+    return guard && new RunQuotaWatch(plan, directory, guard);
   }
 
-  private constructor(config: RunConfig, directory: string, guard: QuotaGuard) {
-    this.#config = config;
+  private constructor(plan: RunPlan, directory: string, guard: QuotaGuard) {
+    this.#plan = plan;
     this.#directory = directory;
     this.#guard = guard;
   }
 
   wrapTarget(target: Target): Target {
-    const { plan, nemeses } = this.#config;
+    const { planned, nemeses } = this.#plan.faults;
     // A script or a fault file may fill a disk on purpose.
-    const expectsFullStore = plan.some(({ kind }) => nemeses.get(kind)?.requires === 'hooks');
+    const expectsFullStore = planned.some(({ kind }) => nemeses.get(kind)?.requires === 'hooks');
     const wrapClient = (client: Client): Client => ({
       invoke: async (invocation, deadlineNs) => {
         const isGuarded = !this.#ended.signal.aborted;
@@ -124,13 +119,17 @@ export class RunQuotaWatch {
 
   #throwIfFull(): void {
     const { sign } = this.#guard;
-    if (sign !== undefined) throw fullStoreError(sign, this.#config, this.#directory);
+    if (sign !== undefined) throw fullStoreError(sign, this.#plan, this.#directory);
   }
 }
 
-export function fullStoreError(sign: FullStoreSign, run: GuardedRun, directory: string): UserError {
-  const footprint = defined(findFootprint(run), 'only a running cluster has a guard');
-  const { endpoints: urls = [] } = run;
+export function fullStoreError(
+  sign: FullStoreSign,
+  { system }: RunPlan,
+  directory: string,
+): UserError {
+  const footprint = defined(findFootprint(system), 'only a running cluster has a guard');
+  const { endpoints: urls = [] } = system;
   const commands = [
     ...(footprint.removeKeys === undefined
       ? []

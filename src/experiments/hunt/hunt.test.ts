@@ -9,7 +9,7 @@ import type { ExitCode } from '../../lib/exit-codes.ts';
 import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
 import { readRunRecord } from '../../report/index.ts';
 import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
-import { readWorkloadList } from '../../plan/mixed-config.ts';
+import { planRun } from '../../plan/run-plan.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
 import { type HuntRequest, performHunt } from './hunt.ts';
 import { decideHuntOutcome } from './result.ts';
@@ -260,8 +260,10 @@ test.each([undefined, 'partition', 'kill:one,pause', 'partition:halves,slow'])(
     for (const trial of (await drawTrials({ target: 'raft' }, nemesis)).slice(0, 30)) {
       const schedule = project.write('trial.json', JSON.stringify(toReplayFile(trial)));
       const flags = { ...DEFAULT_RUN_FLAGS, ...addImpliedOptions({ schedule }) };
-      const [first] = await readWorkloadList(flags);
-      const { plan = [], audit } = first?.config ?? {};
+      const {
+        faults: { planned: plan },
+        audit,
+      } = await planRun(flags);
       expect(plan).toMatchObject(
         trial.faults.map(({ waitNs: _waitNs, victims: _victims, ...fault }) => fault),
       );

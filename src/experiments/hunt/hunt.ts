@@ -195,10 +195,10 @@ class Hunt {
       meaning: exitCodeName(outcome.exit),
       startedAt: this.#startedAt,
       seed,
-      target: space.base.target.name,
+      target: space.base.system.target.name,
       plantedBug: defect ?? null,
       set: this.#request.options.set ?? [],
-      ...(space.base.roundTrips && { rtt: space.base.roundTrips.description }),
+      ...(space.base.system.roundTrips && { rtt: space.base.system.roundTrips.description }),
       searchNs,
       trials: this.#counts,
       trialLog: this.#trialLog,
@@ -229,7 +229,7 @@ class Hunt {
     const { passed, failed, inconclusive } = this.#counts;
     const overrunNs = this.#elapsedNs() - this.#request.budgetNs;
     // The final reads and the audit each wait for late work.
-    const waitsNs = 2 * (this.#request.space.base.workload.lateWorkWaitNs ?? 0);
+    const waitsNs = 2 * (this.#request.space.base.workloads[0].workload.lateWorkWaitNs ?? 0);
     const graceNs = Math.max(GRACE.leastNs, GRACE.startups * this.#startupNs) + waitsNs;
     if (overrunNs >= 0) this.#budgetSpent.abort();
     if (passed + failed + inconclusive > 0 && overrunNs >= graceNs) this.#searchEnded.abort();

@@ -24,9 +24,9 @@ function mustNotOverlap({ faults }: ClusterChoice, { faultsAtOnce }: MeansOption
 }
 
 function measureLeaseNs(workloads: readonly WorkloadChoice[]): number | undefined {
-  const { config } = workloads.find((one) => needsOf(one.config.workload).needsLeaseTerms) ?? {};
-  if (config?.promise.leases === undefined) return undefined;
-  return leaseTtlNs(config.load) + config.promise.leases.toleranceNs;
+  const lease = workloads.find((one) => needsOf(one.workload).needsLeaseTerms);
+  if (lease?.promise.leases === undefined) return undefined;
+  return leaseTtlNs(lease.load) + lease.promise.leases.toleranceNs;
 }
 
 export function describeMeans(
@@ -34,8 +34,8 @@ export function describeMeans(
   options: MeansOptions,
   workloads: readonly WorkloadChoice[] = [],
 ): ScenarioMeans {
-  const { base } = options.space;
-  const { target, clusterKind } = base;
+  const { system } = options.space.base;
+  const { target, clusterKind } = system;
   const voters = clusterKind.nameNodes?.(cluster.nodes) ?? nameNodes(cluster.nodes, target.servers);
   const roles = assignRoles(target.roles, { nodes: voters });
   return {
@@ -49,7 +49,7 @@ export function describeMeans(
     mayOverlap: !mustNotOverlap(cluster, options),
     backends: listBackendRoles(target.roles),
     isService: target.servers !== undefined,
-    retainedWrites: countRetainedWrites(base),
+    retainedWrites: countRetainedWrites(system),
   };
 }
 

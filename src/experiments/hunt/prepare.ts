@@ -7,7 +7,6 @@ import {
 } from '../../lib/options/values.ts';
 import { refuseDataLossInSeries } from '../guards/data-loss.ts';
 import { addMaelstromDefaults } from '../../plan/implied-options.ts';
-import { parseOverlapFlags } from '../../plan/run-config.ts';
 import { locateProgram } from '../run/tested-program.ts';
 import type { HuntRequest } from './hunt.ts';
 import {
@@ -17,6 +16,7 @@ import {
   resolveSearchSpace,
   type SearchSpace,
 } from './space.ts';
+import { parseOverlapFlags } from '../../plan/faults/fault-plan.ts';
 
 export interface HuntFlagsAndChoices extends Pick<HuntChoices, 'workloads' | 'probesEngine'> {
   /** The options that the user has set; the trials draw the others. */
@@ -48,7 +48,7 @@ export async function prepareHunt(
 
 /** @throws UserError (`usage`, `infrastructure`) if a program is missing, or a fault could lose the user's data */
 export async function requireHuntable(space: SearchSpace, signal: AbortSignal): Promise<void> {
-  await space.base.clusterKind.requireAvailable?.();
+  await space.base.system.clusterKind.requireAvailable?.();
   locateProgram(space.base);
   const drawable = space.clusters.flatMap(({ faults }) => faults);
   await refuseDataLossInSeries([space.base], signal, drawable);

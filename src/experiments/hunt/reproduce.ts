@@ -18,13 +18,13 @@ import {
 } from './shrink.ts';
 import type { SearchSpace } from './space.ts';
 import { detachRound } from './trial-rounds.ts';
-import { selectSettings } from './trial-settings.ts';
 import {
   durationForFaults,
   type Trial,
   TRIAL_WITHOUT_FAULTS_NS,
   type TrialResult,
 } from './trial.ts';
+import { selectSettings } from '../../plan/shared-run.ts';
 
 const CONFIDENCE = 0.95;
 export const MEASUREMENT_RUNS = 10;
@@ -92,14 +92,12 @@ export function keepFailingWorkload(
 ): Trial['options'] | undefined {
   const names = options.workload?.split(',') ?? [];
   const workload = result.failures?.[0]?.workload;
-  const config = space.workloads
-    .flat()
-    .find((one) => one.config.workload.name === workload)?.config;
-  if (names.length < 2 || config === undefined) return undefined;
+  const found = space.workloads.flat().find((one) => one.workload.name === workload)?.workload;
+  if (names.length < 2 || found === undefined) return undefined;
   return {
     ...options,
-    workload: config.workload.name,
-    set: selectSettings(options.set ?? [], [config]),
+    workload: found.name,
+    set: selectSettings(options.set ?? [], [found]),
   };
 }
 

@@ -5,7 +5,6 @@ import { JOBS_MAX } from './jobs.ts';
 import { prepareHunt, requireHuntable } from './prepare.ts';
 import { sendRemainingKeys } from '../guards/footprint.ts';
 import { parseDurationFlag, parseIntegerFlag } from '../../plan/flags/flag-values.ts';
-import { randomSeed, type RunFlags } from '../../plan/run-config.ts';
 import { INTERRUPT_MESSAGE } from '../run/run.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { formatErrorForTerminal } from '../../lib/failure-message.ts';
@@ -18,7 +17,13 @@ import {
   sendResult,
   wrapped,
 } from '../control.ts';
-import { type GivenOptions, listOptionsIn, pickOptions } from '../../lib/options/values.ts';
+import {
+  type GivenOptions,
+  listOptionsIn,
+  pickOptions,
+  type RunFlags,
+} from '../../lib/options/values.ts';
+import { randomSeed } from '../../plan/inputs.ts';
 
 export interface HuntFlags extends Omit<RunFlags, 'nemesis'> {
   readonly nemesis?: string;
@@ -56,7 +61,7 @@ export async function runHuntCommand(
   const { space, options, defect } = prepared;
   const plan = describeHuntPlan({ ...prepared, seed, budgetNs });
   const identity = {
-    target: space.base.target.name,
+    target: space.base.system.target.name,
     plantedBug: defect ?? null,
     set: options.set ?? [],
   };

@@ -5,23 +5,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { workloads } from '../../../workloads/index.ts';
 import { buildSampleRequest } from '../../clusters/launch-request.ts';
 import type { Workload } from '../../contracts/workload.ts';
-import { defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { coversWorkload, type KnownViolationEntry } from '../../results/expectations.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
-import { addCustomNemeses } from '../../plan/user-code/custom-nemesis.ts';
+import { joinNemeses, loadFaultFiles } from '../../plan/user-code/custom-nemesis.ts';
 import { documentedAnomalies } from '../../plan/documented-anomalies.ts';
 import { loadExpectFlagFile } from '../../plan/expectations.ts';
-import { canShareRun, readWorkloadList } from '../../plan/mixed-config.ts';
-import { readsSettingsAfterStart } from '../../plan/system.ts';
-import {
-  addEngineLimits,
-  findNamedWorkload,
-  listWorkloadNames,
-  readRunConfig,
-  type RunConfig,
-} from '../../plan/run-config.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
 import {
   findDelayKind,
@@ -31,6 +21,13 @@ import {
 import { isKill } from './schedules.ts';
 import { DEFAULT_RUN_FLAGS, mergeOptions } from '../../lib/options/values.ts';
 import { causesUndeclaredDuplicates } from '../../analysis/losses/consequences.ts';
+import { findNamedWorkload, listWorkloadNames } from '../../plan/requested-workloads.ts';
+import { readsSettingsAfterStart } from '../../plan/load-system.ts';
+import { addEngineLimits } from '../../plan/faults/engine-limits.ts';
+import { type RunPlan, planRun, revisePlan } from '../../plan/run-plan.ts';
+import { canShareRun } from '../../plan/shared-run.ts';
+import type { WorkloadPlan } from '../../plan/workloads.ts';
+import type { SystemUnderTest } from '../../plan/system.ts';
 
 /** Small clusters start sooner, and fewer faults take their quorum. Some bugs need five nodes. */
 const NODE_COUNTS = [3, 3, 3, 5];
@@ -52,8 +49,9 @@ export interface HuntChoices {
 }
 
 /** A workload with a read mode that a trial may use. */
-export interface WorkloadChoice {
-  readonly config: RunConfig;
+export interface WorkloadChoice extends WorkloadPlan {
+  /** The system in that read mode. */
+  readonly system: SystemUnderTest;
   /** Whether the target documents violations for this choice, which are then no findings. */
   readonly hasDocumentedAnomalies: boolean;
   /** The faults and effects that activate an excuse of the target or of `--expect`. */
@@ -71,7 +69,7 @@ export interface ClusterChoice {
 
 export interface SearchSpace {
   /** The run with the user's options and the defaults. */
-  readonly base: RunConfig;
+  readonly base: RunPlan;
   /** The value of `--nemesis`. */
   readonly nemesis: string | undefined;
   /** False if the user has chosen the workload. */
@@ -105,37 +103,35 @@ export async function resolveSearchSpace(
     ...(defect !== undefined && { defect }),
   };
   const named = listWorkloadNames(flags);
-  const resolve = async (change: ReplayOptions): Promise<RunConfig> => {
-    if (named.length < 2) return readRunConfig({ ...flags, ...change });
+  const resolve = (change: ReplayOptions): Promise<RunPlan> => {
+    if (named.length < 2) return planRun({ ...flags, ...change });
     // The trials choose the number of clients.
     const enough = { concurrency: String(4 * named.length), ...options, ...change };
-    const all = await readWorkloadList({ ...flags, ...enough, workload: named.join(',') });
-    const wanted = all.find(({ config }) => config.workload.name === change.workload) ?? all[0];
-    return defined(wanted, 'the list has no workload').config;
+    return planRun({ ...flags, ...enough, workload: named.join(',') });
   };
-  const planned = await addCustomNemeses(
-    await resolveBaseRun(resolve, options),
-    nemesis?.split(',') ?? [],
-  );
+  const planned = await addFaultFiles(await resolveBaseRun(resolve, options), nemesis);
   const known = (await loadExpectFlagFile(flags, warn))?.entries ?? [];
   const base = choices.probesEngine === true ? await addEngineLimits(planned, warn) : planned;
   const isSizeOpen =
     options.nodes === undefined &&
-    base.clusterKind.nodeCount === undefined &&
-    base.target.nodesDefault === undefined;
+    base.system.clusterKind.nodeCount === undefined &&
+    base.system.target.nodesDefault === undefined;
   // Only a built-in target is known to run with five nodes.
-  const counts = isSizeOpen && !base.isUserTarget ? NODE_COUNTS : NODE_COUNTS.map(() => base.nodes);
+  const counts =
+    isSizeOpen && !base.system.isUserTarget
+      ? NODE_COUNTS
+      : NODE_COUNTS.map(() => base.system.nodes);
   const hasSingle = isSizeOpen && (await canRunAlone(base, nemesis, resolve));
-  const spares = options.spares === undefined ? undefined : base.spares;
+  const spares = options.spares === undefined ? undefined : base.system.spares;
   const clusters = [...counts, ...(hasSingle ? [SINGLE_NODE] : [])].map((nodes) => {
-    const system = { ...base, nodes };
-    const all = PLANTED_STORES.has(defect ?? '') ? [] : listDrawableFaults(system, nemesis, spares);
+    const sized = { ...base, system: { ...base.system, nodes } };
+    const all = PLANTED_STORES.has(defect ?? '') ? [] : listDrawableFaults(sized, nemesis, spares);
     // A node that is alone loses its quorum if a crash interrupts the addition of a second voter.
     const mayGrow = nodes > SINGLE_NODE || (!hasSingle && nemesis !== undefined);
     const faults = all.filter(({ effects }) => mayGrow || !effects.includes('changes-members'));
-    return { nodes, faults, delayKind: findDelayKind(system, faults, nemesis) };
+    return { nodes, faults, delayKind: findDelayKind(sized, faults, nemesis) };
   });
-  const size = base.clusterKind.startsNodes ? { nodes: String(clusters[0]?.nodes) } : {};
+  const size = base.system.clusterKind.startsNodes ? { nodes: String(clusters[0]?.nodes) } : {};
   // A Maelstrom program implements one workload.
   const isWorkloadOpen = first !== undefined || (options.workload ?? options.bin) === undefined;
   const listed = named.length < 2 ? [] : named.map((name) => findNamedWorkload(name)?.name ?? name);
@@ -143,23 +139,33 @@ export async function resolveSearchSpace(
   const found = await listWorkloadChoices(base, names, { ...choices, known }, (change) =>
     resolve({ ...size, ...change }),
   );
-  const groups = Map.groupBy(found, ({ config }) =>
-    found.find((other) => hasAllOperationsOf(other.config.workload, config.workload)),
+  const groups = Map.groupBy(found, ({ workload }) =>
+    found.find((other) => hasAllOperationsOf(other.workload, workload)),
   );
   return { base, nemesis, isWorkloadOpen, workloads: [...groups.values()], clusters };
 }
 
+/** The trials may draw the fault files that `--nemesis` names, although the base run has no faults. */
+async function addFaultFiles(plan: RunPlan, nemesis: string | undefined): Promise<RunPlan> {
+  const named = await loadFaultFiles(nemesis?.split(',') ?? [], plan.system.hookTimeoutNs);
+  if (named.nemeses.size === 0) return plan;
+  return revisePlan(plan, { faultFiles: joinNemeses(plan.inputs.faultFiles, named) });
+}
+
 /** Whether one node keeps the guarantee of the cluster under the faults, which must include `kill:all`. */
 async function canRunAlone(
-  base: RunConfig,
+  base: RunPlan,
   nemesis: string | undefined,
-  resolve: (change: ReplayOptions) => Promise<RunConfig>,
+  resolve: (change: ReplayOptions) => Promise<RunPlan>,
 ): Promise<boolean> {
   try {
     const alone = await resolve({ nodes: String(SINGLE_NODE) });
-    const promiseOf = ({ promise, target }: RunConfig) => [promise, target.survives];
+    const promiseOf = ({ workloads: all, system }: RunPlan) => [
+      all.map(({ promise }) => promise),
+      system.target.survives,
+    ];
     // This throws if a named fault needs more nodes.
-    listDrawableFaults({ ...base, nodes: SINGLE_NODE }, nemesis);
+    listDrawableFaults({ ...base, system: { ...base.system, nodes: SINGLE_NODE } }, nemesis);
     return (
       isDeepStrictEqual(promiseOf(alone), promiseOf(base)) &&
       listDrawableFaults(base, nemesis).some((one) => isKill(one) && one.shape === 'all')
@@ -177,69 +183,72 @@ function hasAllOperationsOf(one: Workload, other: Workload): boolean {
 
 /** A target file need not declare its size if it elects a leader, because it is then replicated. */
 async function resolveBaseRun(
-  resolve: (change: ReplayOptions) => Promise<RunConfig>,
+  resolve: (change: ReplayOptions) => Promise<RunPlan>,
   options: ReplayOptions,
-): Promise<RunConfig> {
+): Promise<RunPlan> {
   try {
     return await resolve({});
   } catch (error) {
     const isSizeMissing =
       error instanceof UserError && error.code === 'GONG-E149' && options.nodes === undefined;
     const sized = isSizeMissing ? await resolve({ nodes: String(NODE_COUNTS[0]) }) : undefined;
-    if (sized?.target.hasLeader !== true) throw error;
+    if (sized?.system.target.hasLeader !== true) throw error;
     return sized;
   }
 }
 
 async function listWorkloadChoices(
-  base: RunConfig,
+  base: RunPlan,
   names: Iterable<string>,
   { options, defect, known }: HuntChoices & { readonly known: readonly KnownViolationEntry[] },
-  resolve: (change: ReplayOptions) => Promise<RunConfig>,
+  resolve: (change: ReplayOptions) => Promise<RunPlan>,
 ): Promise<readonly WorkloadChoice[]> {
   // A bug in leases is inactive in any other read mode.
   const needed = DEFECTS.get(defect ?? '')?.sought?.readsByLease === true ? 'lease' : undefined;
   const named = options.readMode ?? needed;
   const all: WorkloadChoice[] = [];
-  for (const workload of new Set([base.workload.name, ...names])) {
-    for (const readMode of named === undefined ? base.target.readModes : [named]) {
-      const config = await resolve({ workload, readMode }).catch((error: unknown) => {
+  const ofBase = base.workloads[0].workload.name;
+  for (const name of new Set([ofBase, ...names])) {
+    for (const readMode of named === undefined ? base.system.target.readModes : [named]) {
+      const plan = await resolve({ workload: name, readMode }).catch((error: unknown) => {
         if (error instanceof UserError) return undefined;
         throw error;
       });
+      if (plan === undefined) continue;
+      const planned = plan.workloads.find((one) => one.workload.name === name) ?? plan.workloads[0];
+      const [{ system }, { workload, promise }] = [plan, planned];
       // The probe replaces `staleness` for a target without `cas`, but its load is too light for a hunt.
-      const isSubstitute =
-        config?.workload.polling !== undefined && workload !== base.workload.name;
-      if (config === undefined || isSubstitute) continue;
-      const { weaknesses } = documentedAnomalies(config.promise, config.workload);
+      if (workload.polling !== undefined && name !== ofBase) continue;
+      const { weaknesses } = documentedAnomalies(promise, workload);
       // A documented loss would appear as a finding of another kind.
       const isUnclassified = weaknesses.some(({ allows }) =>
-        causesUndeclaredDuplicates(config.workload.model, allows),
+        causesUndeclaredDuplicates(workload.model, allows),
       );
-      if (isUnclassified && workload !== base.workload.name) continue;
+      if (isUnclassified && name !== ofBase) continue;
       // Each trial learns the weaknesses of such a stack from its servers.
-      const hasDocumentedAnomalies = weaknesses.length > 0 || readsSettingsAfterStart(config);
-      const own = known.filter((one) => coversWorkload(one, config.workload.name));
-      const excuses = [...weaknesses, ...own.filter((one) => one.target === config.target.name)];
+      const hasDocumentedAnomalies = weaknesses.length > 0 || readsSettingsAfterStart(system);
+      const own = known.filter((one) => coversWorkload(one, workload.name));
+      const excuses = [...weaknesses, ...own.filter((one) => one.target === system.target.name)];
       const excusingFaults = excuses.flatMap(({ faults = [] }) => faults);
-      all.push({ config, hasDocumentedAnomalies, excusingFaults, canShare: canShareRun(config) });
+      const canShare = canShareRun(system, workload);
+      all.push({ ...planned, system, hasDocumentedAnomalies, excusingFaults, canShare });
     }
   }
   // A user who names a weak read mode wants its violations reported, as by `gong run`.
   if (options.readMode !== undefined)
     return all.map((choice) => ({ ...choice, hasDocumentedAnomalies: false }));
-  const strong = all.filter(({ config }) => config.promise.consistency === 'linearizable');
+  const strong = all.filter(({ promise }) => promise.consistency === 'linearizable');
   // A workload without reads is linearizable in a weak mode too, but that mode would add nothing.
-  const first = strong[0]?.config.workload.name;
-  const modes = strong.filter(({ config }) => config.workload.name === first);
-  const chosen = strong.filter(({ config }) =>
-    modes.some((one) => one.config.readMode === config.readMode),
+  const first = strong[0]?.workload.name;
+  const modes = strong.filter(({ workload }) => workload.name === first);
+  const chosen = strong.filter(({ system }) =>
+    modes.some((one) => one.system.readMode === system.readMode),
   );
   // A workload with a weaker promise still shows the violations that the promise does not excuse.
-  const isChosen = ({ workload }: RunConfig): boolean =>
-    chosen.some(({ config }) => config.workload.name === workload.name);
+  const isChosen = ({ workload }: WorkloadChoice): boolean =>
+    chosen.some((one) => one.workload.name === workload.name);
   return all.filter((one) =>
-    isChosen(one.config) ? chosen.includes(one) : one.config.readMode === base.readMode,
+    isChosen(one) ? chosen.includes(one) : one.system.readMode === base.system.readMode,
   );
 }
 
@@ -250,12 +259,12 @@ export interface JobLimits {
 }
 
 /** Returns how many trials can run at once without disturbing each other. */
-export function findDefaultJobLimits(config: RunConfig): JobLimits {
-  const { clusterKind } = config;
-  const sharesMachine = config.isUserTarget && clusterKind.isolatesRuns !== true;
-  if (!clusterKind.startsNodes || (sharesMachine && !usesAssignedResources(config)))
+export function findDefaultJobLimits({ system }: RunPlan): JobLimits {
+  const { clusterKind } = system;
+  const sharesMachine = system.isUserTarget && clusterKind.isolatesRuns !== true;
+  if (!clusterKind.startsNodes || (sharesMachine && !usesAssignedResources(system)))
     return { min: 1, max: 1 };
-  const isHeavy = clusterKind.isHeavy === true || config.target.isHeavy === true;
+  const isHeavy = clusterKind.isHeavy === true || system.target.isHeavy === true;
   const cores = availableParallelism() / (isHeavy ? CORES_PER_HEAVY_JOB : 1);
   const min = Math.max(1, Math.min(JOBS_MAX, Math.floor(cores)));
   return { min, max: isHeavy ? min : Math.min(JOBS_MAX, 2 * min) };
@@ -265,7 +274,7 @@ export function findDefaultJobLimits(config: RunConfig): JobLimits {
  * Returns whether the command of a node mentions its port and data directory. If not, it may use
  * fixed ones, and two clusters would corrupt each other.
  */
-function usesAssignedResources({ target, settings, nodes }: RunConfig): boolean {
+function usesAssignedResources({ target, settings, nodes }: SystemUnderTest): boolean {
   using directory = mkdtempDisposableSync(path.join(tmpdir(), 'gong-'));
   const clientPort = 20_471;
   try {

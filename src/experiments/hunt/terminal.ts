@@ -33,6 +33,7 @@ import { LARGE_SHARE_SETTING } from '../../contracts/workload.ts';
 import { takesStrings } from '../../targets/large-values/sender.ts';
 import { describeRoundTrips } from '../../plan/flags/round-trips.ts';
 import { warnOfIrreversibleFaults } from '../../plan/faults/usable-faults.ts';
+import { listPlanWarnings } from '../../plan/run-plan.ts';
 
 const PROGRESS_BAR_COLUMNS = 24;
 const REDRAW_INTERVAL_MS = 1_000;
@@ -51,11 +52,11 @@ export function describeHuntPlan(
   >,
 ): string {
   const { space, seed, budgetNs, jobs } = request;
-  const { target, defect } = space.base;
+  const { target, defect } = space.base.system;
   const choices = space.workloads.flat();
-  const workloads = choices.map(({ config }) => config.workload);
+  const workloads = choices.map(({ workload }) => workload);
   const omitsLargeValues =
-    space.base.clusterKind.startsNodes &&
+    space.base.system.clusterKind.startsNodes &&
     !takesStrings(target, workloads) &&
     workloads.some(({ settings }) => settings?.includes(LARGE_SHARE_SETTING));
   const kinds = space.clusters.flatMap(({ faults }) =>
@@ -72,19 +73,19 @@ export function describeHuntPlan(
   const omitted = listUndrawnFaults(space).filter(({ isSurvived }) => isSurvived && !space.nemesis);
   const drawable = space.clusters.flatMap(({ faults }) => faults);
   const warnings = [
-    ...space.base.settingWarnings,
-    ...warnOfIrreversibleFaults(space.base, drawable),
+    ...listPlanWarnings(space.base),
+    ...warnOfIrreversibleFaults({ ...space.base.system, ...space.base.faults }, drawable),
   ];
   return [
     `gong hunt  seed ${seed}`,
     ...(defect === undefined ? [] : [`  ${describePlantedBug(defect.name)}`]),
     `  cluster   ${sizes} ${target.name} ${sizes === '1' ? 'node' : 'nodes'}`,
-    ...describeRoundTrips(space.base),
+    ...describeRoundTrips(space.base.system),
     `  budget    ${formatDuration(budgetNs)}, ${jobs.min === jobs.max ? '' : `${jobs.min} to `}${plural(jobs.max, 'trial')} at a time`,
-    `  workloads ${listDistinct(choices.map(({ config }) => config.workload.name))}`,
-    `  reads     ${listDistinct(choices.map(({ config }) => config.readMode))}`,
+    `  workloads ${listDistinct(choices.map(({ workload }) => workload.name))}`,
+    `  reads     ${listDistinct(choices.map(({ system }) => system.readMode))}`,
     `  faults    ${kinds.length === 0 ? 'none, so the hunt tests only concurrency' : listDistinct(kinds)}`,
-    ...describeWrites(space.base, false),
+    ...describeWrites(space.base.system, false),
     ...warnings.map((warning) => `  warning   ${warning}`),
     ...describeUntestedFaults(omitted).map((line) => `  omitted   ${line}`),
     ...describeOmittedWorkloads(space).map((line) => `  omitted   workload ${line}`),

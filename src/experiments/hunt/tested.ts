@@ -128,7 +128,7 @@ export class PassedTrials {
       | 'storage'
     >
   > {
-    const modes = new Set(options.space.workloads.flat().map(({ config }) => config.readMode));
+    const modes = new Set(options.space.workloads.flat().map(({ system }) => system.readMode));
     const scenarios = listScenarios(options.space.base).map((scenario) => {
       const own = trialLog.flatMap(({ exit, readMode, scenarios: turns = [] }) =>
         turns
@@ -142,7 +142,7 @@ export class PassedTrials {
       const { name } = scenario;
       const wasInterrupted = this.#interrupted.has(name);
       const isUnobservable =
-        scenario.needsSnapshot && options.space.base.target.snapshots === undefined;
+        scenario.needsSnapshot && options.space.base.system.target.snapshots === undefined;
       const counts = { trials: own.length, reached: reached.length };
       return {
         name,
@@ -175,7 +175,7 @@ export class PassedTrials {
     const untestedFaults = [...notReached, ...listUndrawnFaults(space)].filter(
       ({ kind }) => this.#faults[kind] === undefined,
     );
-    const names = new Set(space.workloads.flat().map(({ config }) => config.workload.name));
+    const names = new Set(space.workloads.flat().map(({ workload }) => workload.name));
     const audits = { ...this.#audits, omitted: [...this.#omissions.values()] };
     const storage =
       this.#sites.length === 0

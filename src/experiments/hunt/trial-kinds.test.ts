@@ -9,7 +9,7 @@ import { TURN_RECORD_SCHEMA } from './turn-record-schema.ts';
 import { mergeTurnRecords, type TurnRecord } from './turn-record.ts';
 
 const RAFT = { target: 'raft' };
-const SCENARIOS = listScenarios({ target: makeRaftTarget() }).map(({ name }) => name);
+const SCENARIOS = listScenarios({ system: { target: makeRaftTarget() } }).map(({ name }) => name);
 const isQuick = ({ kind = '' }: Trial) => kind.startsWith('quick');
 const listScenariosOf = (trials: readonly Trial[]) =>
   trials.flatMap(({ rounds = [] }) => rounds.filter((name) => SCENARIOS.includes(name ?? '')));

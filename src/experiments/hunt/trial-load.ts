@@ -43,7 +43,7 @@ export function drawClientOptions(
   isFirst: boolean,
   random: SeededRandomGenerator,
 ): ReplayOptions {
-  const { target, readMode } = mix[0].config;
+  const { target, readMode } = mix[0].system;
   const sessions = !isFirst && target.hasSessions === true && random.float() < SESSIONS_PROBABILITY;
   const { withLeader, withoutLeader } = LONG_TIMEOUT_PROBABILITY;
   // A session resends its request within the timeout.
@@ -51,7 +51,7 @@ export function drawClientOptions(
     usesSessions(mix, sessions) ||
     random.float() < (target.hasLeader === true ? withLeader : withoutLeader);
   return {
-    workload: mix.map(({ config }) => config.workload.name).join(','),
+    workload: mix.map(({ workload }) => workload.name).join(','),
     readMode,
     ...(sessions && { sessions }),
     ...(mix.some((one) => one.hasDocumentedAnomalies) && { allowDocumented: true }),
@@ -60,7 +60,7 @@ export function drawClientOptions(
 }
 
 function usesSessions(mix: WorkloadMix, sessions: boolean | undefined): boolean {
-  return sessions === true || mix.some(({ config }) => config.workload.inSessions === true);
+  return sessions === true || mix.some(({ workload }) => workload.inSessions === true);
 }
 
 export function drawLoad(
@@ -71,7 +71,7 @@ export function drawLoad(
   random: SeededRandomGenerator,
 ): ReplayOptions {
   const { probability, rates, costlyClients } = OPEN_LOOP;
-  const { hasCostlyClients = false, isHeavy = false } = mix[0].config.target;
+  const { hasCostlyClients = false, isHeavy = false } = mix[0].system.target;
   const cheapClients = usesSessions(mix, sessions) ? OPEN_LOOP_SESSION_CLIENTS : OPEN_LOOP.clients;
   // A single node has no second leader that needs free clients, and its races need contention.
   const isAlone = nodes === 1;
@@ -108,6 +108,6 @@ export function drawKeyOperations(
 ): string {
   const { few, watched, many } = KEY_OPERATIONS;
   // A watch needs a key that its client has seen before.
-  const hasWatches = mix.some(({ config }) => config.workload.functions.includes('watch'));
+  const hasWatches = mix.some(({ workload }) => workload.functions.includes('watch'));
   return hasWatches ? watched : load === 'open' ? few : random.pick([few, many]);
 }

@@ -46,7 +46,7 @@ export function drawTrialOptions(
   const load = isFirst || (isQuiet && rounds.load === 'any') ? 'closed' : rounds.load;
   const sessions = given.sessions ?? client.sessions;
   const drawn: ReplayOptions = {
-    ...(space.base.clusterKind.startsNodes && { nodes: String(cluster.nodes) }),
+    ...(space.base.system.clusterKind.startsNodes && { nodes: String(cluster.nodes) }),
     ...client,
     duration: durationForFaults(rounds.faults, { audit }, quietNs),
     ...(purpose === 'contention'
@@ -60,7 +60,7 @@ export function drawTrialOptions(
   };
   const rate = Number.parseFloat(given.rate ?? drawn.rate ?? 'Infinity');
   const later = isFirst ? undefined : { ...rounds, rate, turns };
-  const workloads = space.workloads.flat().map(({ config }) => config.workload);
+  const workloads = space.workloads.flat().map(({ workload }) => workload);
   const { set, turns: taken } = drawSettings(mix, given, later, random, workloads);
   const { set: _given, ...fixed } = given;
   return { options: { ...drawn, ...fixed, ...(set.length > 0 && { set }), seed }, turns: taken };

@@ -1,9 +1,7 @@
 import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import { chooseLargeShare } from '../../targets/large-values/sender.ts';
 import { splitSetting } from '../../plan/flags/flag-values.ts';
-import { isWorkloadSetting } from '../../plan/flags/load-flags.ts';
 import { readLocalRelease } from '../../plan/named-version.ts';
-import type { RunConfig } from '../../plan/run-config.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
 import type { DrawnRounds } from './round-chain.ts';
 import type { WorkloadChoice } from './space.ts';
@@ -12,6 +10,8 @@ import type { WorkloadMix } from './workload-rotation.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { findLongestRoundTripNs } from '../../contracts/round-trips.ts';
+import { selectSettings } from '../../plan/shared-run.ts';
+import type { SystemUnderTest } from '../../plan/system.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
@@ -24,12 +24,12 @@ const OPTIONAL_SETTINGS_PROBABILITY = 0.45;
 const ELECTION_ROUND_TRIPS_MIN = 20;
 
 /** A workload has had each group of optional settings after two turns. The group `{}` counts its turns. */
-function settingKey({ config }: WorkloadChoice, group: Settings): TurnKey {
-  return ['variants', `${config.workload.name} ${JSON.stringify(group)}`];
+function settingKey({ workload }: WorkloadChoice, group: Settings): TurnKey {
+  return ['variants', `${workload.name} ${JSON.stringify(group)}`];
 }
 
 /** Running nodes have their own settings. */
-export function findCommonSettings(base: RunConfig): Settings {
+export function findCommonSettings(base: SystemUnderTest): Settings {
   const { target, clusterKind } = base;
   if (!clusterKind.startsNodes) return {};
   const always = withoutUserSettings(base, target.huntSettings?.always);
@@ -38,7 +38,7 @@ export function findCommonSettings(base: RunConfig): Settings {
 
 /** An election timeout that the hunt has shortened too much would stall a correct store. */
 function suitsRoundTrips(
-  { target, explicitSettings, roundTrips }: RunConfig,
+  { target, explicitSettings, roundTrips }: SystemUnderTest,
   group: Settings,
 ): boolean {
   if (roundTrips === undefined) return true;
@@ -50,13 +50,13 @@ function suitsRoundTrips(
 }
 
 /** Returns `SnapshotTraits.retainedWrites` under the settings of a hunt. */
-export function countRetainedWrites(base: RunConfig): number {
+export function countRetainedWrites(base: SystemUnderTest): number {
   const isShortened = Object.keys(findShortLogSettings(base)).length > 0;
   return isShortened ? 0 : (base.target.snapshots?.retainedWrites ?? 0);
 }
 
 /** Gong knows the release in advance only if it chooses the program and its settings. */
-function findShortLogSettings(base: RunConfig): Settings {
+function findShortLogSettings(base: SystemUnderTest): Settings {
   const { name, snapshots, huntSettings } = base.target;
   if (!base.clusterKind.runsLocalPrograms || huntSettings === undefined) return {};
   if (snapshots === undefined || !('shortenLog' in snapshots)) return {};
@@ -65,13 +65,16 @@ function findShortLogSettings(base: RunConfig): Settings {
 }
 
 /** The settings of a group depend on each other, so a user's value replaces the whole group. */
-function withoutUserSettings({ explicitSettings }: RunConfig, group: Settings = {}): Settings {
+function withoutUserSettings(
+  { explicitSettings }: SystemUnderTest,
+  group: Settings = {},
+): Settings {
   return Object.keys(group).some((name) => name in explicitSettings) ? {} : group;
 }
 
 /** A trial would be refused if its settings took away the promise that its workload checks. */
 function keepsLeasePromise(
-  { target, workload, settings, readMode, nodes }: RunConfig,
+  { system: { target, settings, readMode, nodes }, workload }: WorkloadChoice,
   group: Settings,
 ): boolean {
   if (needsOf(workload).needsLeaseTerms !== true) return true;
@@ -92,9 +95,9 @@ export function drawSettings(
   random: SeededRandomGenerator,
   workloads: readonly Workload[],
 ): { readonly set: readonly string[]; readonly turns: readonly TurnKey[] } {
-  const { config } = mix[0];
-  const { target, clusterKind } = config;
-  const common = findCommonSettings(config);
+  const { system } = mix[0];
+  const { target, clusterKind } = system;
+  const common = findCommonSettings(system);
   const { always = {}, sometimes = [] } = target.huntSettings ?? {};
   const isWriting = trial?.isWriting === true;
   // One of the groups may make snapshots frequent, but Gong cannot know which.
@@ -109,13 +112,15 @@ export function drawSettings(
     .filter((group) => random.float() < probability || isOverdue(group));
   const turns = trial && sometimes.length > 0 ? [{}, ...drawn] : [];
   const groups = drawn
-    .map((group) => withoutUserSettings(config, group))
-    .filter((group) => mix.every((one) => keepsLeasePromise(one.config, group)));
+    .map((group) => withoutUserSettings(system, group))
+    .filter((group) => mix.every((one) => keepsLeasePromise(one, group)));
   const mayReadMostly = trial?.load === 'any' && trial.rate >= READ_HEAVY_RATE_MIN * mix.length;
   const readShare = isWriting
     ? WRITING_READ_SHARE
     : random.pick(mayReadMostly ? READ_SHARES : READ_SHARES.slice(0, -1));
-  const [largeShare] = mix.flatMap((one) => chooseLargeShare(one.config, workloads) ?? []);
+  const [largeShare] = mix.flatMap(
+    (one) => chooseLargeShare({ ...one.system, ...one }, workloads) ?? [],
+  );
   const ofWorkloads = {
     ...(trial && { ...drawWorkloadSettings(mix, random), 'workload.readShare': String(readShare) }),
     ...(largeShare !== undefined && { 'workload.largeShare': String(largeShare) }),
@@ -128,29 +133,17 @@ export function drawSettings(
   return {
     set: selectSettings(
       all,
-      mix.map((one) => one.config),
+      mix.map((one) => one.workload),
     ),
     turns: turns.flatMap((group) => mix.map((one) => settingKey(one, group))),
   };
 }
 
 function drawWorkloadSettings(mix: WorkloadMix, random: SeededRandomGenerator): Settings {
-  const settings = mix.flatMap(({ config }) => config.workload.settings ?? []);
+  const settings = mix.flatMap(({ workload }) => workload.settings ?? []);
   return Object.fromEntries(
     settings.flatMap(({ name, huntValues }) =>
       huntValues === undefined ? [] : [[`workload.${name}`, String(random.pick(huntValues))]],
     ),
-  );
-}
-
-/** Removes the workload settings that none of these runs has. */
-export function selectSettings(
-  pairs: readonly string[],
-  runs: readonly Pick<RunConfig, 'workload'>[],
-): readonly string[] {
-  const known = runs.flatMap(({ workload }) => workload.settings ?? []);
-  return pairs.filter(
-    (pair) =>
-      !isWorkloadSetting(pair) || known.some(({ name }) => pair.startsWith(`workload.${name}=`)),
   );
 }

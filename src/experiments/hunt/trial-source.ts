@@ -44,6 +44,7 @@ import { type Trial, TRIAL_WITHOUT_FAULTS_NS, type TrialResult } from './trial.t
 import { NO_TURNS, type TurnRecord } from './turn-record.ts';
 import { type TakenTurn, type TurnKey, Turns } from './turns.ts';
 import { drawWorkloadMix, type WorkloadMix } from './workload-rotation.ts';
+import { sumLoads } from '../../plan/run-plan.ts';
 
 /** The time for the faults of a trial grows with the failover time up to this limit. */
 const TRIAL_LENGTH_NS_MAX = 120 * SECOND;
@@ -104,9 +105,9 @@ export class TrialSource {
 
   constructor(options: TrialSourceOptions) {
     const { turns: earlier = NO_TURNS, turnOffset, space } = options;
-    const { target, explicitSettings } = space.base;
+    const { target, explicitSettings } = space.base.system;
     const settings = target.resolveSettings({
-      ...findCommonSettings(space.base),
+      ...findCommonSettings(space.base.system),
       ...explicitSettings,
     });
     this.#options = options;
@@ -126,7 +127,9 @@ export class TrialSource {
 
   /** See `ScenarioMeans.failsOver`. */
   get failsOver(): boolean | undefined {
-    return this.#options.space.base.target.hasLeader === true ? undefined : this.#profile.failsOver;
+    return this.#options.space.base.system.target.hasLeader === true
+      ? undefined
+      : this.#profile.failsOver;
   }
 
   /** Why storage faults cannot test the store, if the trials have shown that. */
@@ -193,7 +196,7 @@ export class TrialSource {
 
   #describeState(cluster: ClusterChoice, isSingleNode: boolean): HuntState {
     const { space, faultDuration } = this.#options;
-    const configs = space.workloads.flat().map(({ config }) => config);
+    const choices = space.workloads.flat();
     const means = this.#describeMeans(cluster);
     const usable = listScenarios(space.base).filter(
       (one) => faultDuration === undefined && one.findMissingMeans(means) === undefined,
@@ -203,8 +206,8 @@ export class TrialSource {
       means,
       scenarios: orderScenarios(usable, means),
       isSingleNode,
-      readModes: [...new Set(configs.map(({ readMode }) => readMode))],
-      workloads: configs.map(({ workload }) => workload.name),
+      readModes: [...new Set(choices.map(({ system }) => system.readMode))],
+      workloads: choices.map(({ workload }) => workload.name),
       hasUntestedSites: hasUntestedSites(this.#sites),
       hasOwnTimes: faultDuration === undefined,
     };
@@ -317,7 +320,7 @@ export class TrialSource {
     const request = {
       purpose: isFirst ? 'calibration' : isPlain ? 'writes' : 'any',
       readMode,
-      clients: options.concurrency === undefined ? undefined : space.base.load.concurrency,
+      clients: options.concurrency === undefined ? undefined : sumLoads(space.base).concurrency,
       order: (choices: readonly WorkloadChoice[]) =>
         turns.order(choices, (one) => workloadKey(kind, one)),
     } as const;
@@ -352,7 +355,7 @@ export class TrialSource {
       rounds,
       ...(draft.purpose === 'contention' && { isContended: true }),
     };
-    const { readMode } = draft.mix[0].config;
+    const { readMode } = draft.mix[0].system;
     const subjects = new Set([
       'trials',
       kind.findSubject(state),
@@ -411,7 +414,7 @@ export class TrialSource {
   }
 
   get #unitNs(): number {
-    const { isHeavy = false } = this.#options.space.base.target;
+    const { isHeavy = false } = this.#options.space.base.system.target;
     const unitNs = faultTimeUnitNs(this.#profile.expectedFailoverNs);
     return Math.max(unitNs, isHeavy ? HEAVY_TARGET_UNIT_NS : 0);
   }
@@ -446,7 +449,7 @@ export class TrialSource {
       faultDuration,
     };
     const failoverNs =
-      space.base.target.isHeavy === true
+      space.base.system.target.isHeavy === true
         ? unitNs
         : Math.max(SCENARIO_FAILOVER_NS_MIN, this.#profile.expectedFailoverNs ?? unitNs);
     const writesPerSecond = okPerSecond && (1 - WRITING_READ_SHARE) * okPerSecond;
@@ -473,7 +476,6 @@ const WITHOUT_FAULTS: Omit<DrawnRounds, 'load' | 'isWriting' | 'lengthNs'> = {
   hasClassic: false,
 };
 
-function workloadKey({ purpose }: TrialKind, { config }: WorkloadChoice): TurnKey {
-  const { name } = config.workload;
+function workloadKey({ purpose }: TrialKind, { workload: { name } }: WorkloadChoice): TurnKey {
   return purpose === 'contention' ? contentionKey(name) : ['workloads', name];
 }

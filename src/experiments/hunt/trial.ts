@@ -14,11 +14,11 @@ import { classifyRunExit } from '../outcome/run-class.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import { explainFirstError, runInChildProcess } from '../run/child-run.ts';
 import { alignForConvergence } from '../../plan/flags/convergence-flags.ts';
-import { listWorkloadNames } from '../../plan/run-config.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
 import type { TrialFault } from './schedules.ts';
 import { uncoverStall } from '../outcome/outage.ts';
 import type { FailureKind } from '../../results/finding.ts';
+import { listWorkloadNames } from '../../plan/requested-workloads.ts';
 
 /** A history that needs longer is skipped, because further trials are worth more. */
 const TRIAL_CHECKER_BUDGET = '15s,2GiB';

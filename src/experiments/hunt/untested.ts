@@ -15,7 +15,7 @@ export function listUsableKinds({ faults, delayKind }: ClusterChoice): readonly 
 
 /** Lists the kinds of fault that a hunt cannot draw, each with the way to enable it. */
 export function listUndrawnFaults(space: SearchSpace): readonly UntestedFault[] {
-  const { target, nemeses: known } = space.base;
+  const [{ target }, { nemeses: known }] = [space.base.system, space.base.faults];
   const declared = Object.keys(target.faults ?? {});
   const drawn = new Set(space.clusters.flatMap(listUsableKinds));
   const survived = [...listSurvivedFaults(space.base), ...declared].map(
@@ -37,9 +37,9 @@ export function listUndrawnFaults(space: SearchSpace): readonly UntestedFault[] 
 
 /** Describes the workloads that a hunt omits although the target has all their functions. */
 export function describeOmittedWorkloads(space: SearchSpace): readonly string[] {
-  const { target, promise } = space.base;
+  const [{ target }, [{ promise }]] = [space.base.system, space.base.workloads];
   if (!space.isWorkloadOpen) return [];
-  const used = space.workloads.flat().map(({ config }) => config.workload);
+  const used = space.workloads.flat().map(({ workload }) => workload);
   const omitted = [...workloads.values()]
     .filter(({ name, resource }) => resource === undefined && !used.some((w) => w.name === name))
     .filter(({ sentAs }) => sentAs === undefined)
@@ -60,7 +60,7 @@ function listEnablingSteps(
   isSurvived: boolean,
   { base, nemesis: named }: SearchSpace,
 ): readonly string[] | undefined {
-  const { clusterKind, capabilities, isUserTarget, target } = base;
+  const { clusterKind, capabilities, isUserTarget, target } = base.system;
   if (clusterKind.injectsOnlyNamedFaults === true || target.faults?.[kind] !== undefined)
     return isSurvived && capabilities.has(requires) ? ['name in --nemesis'] : undefined;
   if (!clusterKind.startsNodes)

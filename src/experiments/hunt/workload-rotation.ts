@@ -27,7 +27,7 @@ export function drawWorkloadMix(
   { purpose, readMode, clients = Infinity, order }: WorkloadRequest,
   random: SeededRandomGenerator,
 ): WorkloadMix {
-  const hasMode = ({ config }: WorkloadChoice): boolean => config.readMode === readMode;
+  const hasMode = ({ system }: WorkloadChoice): boolean => system.readMode === readMode;
   const groups = workloads.map((group) => group.filter(hasMode));
   const isFirst = purpose === 'calibration';
   const isPlain = purpose === 'writes' && isWorkloadOpen && groups.flat().some(hasMarkers);
@@ -41,7 +41,7 @@ export function drawWorkloadMix(
   const first = defined(isFirst ? groups.flat()[0] : due[0], 'no workload is supported');
   const mix: [WorkloadChoice, ...WorkloadChoice[]] = [first];
   // Without a leader, the first trial hits every node, and lasts too long for a single workload.
-  const isAlone = !first.canShare || (isFirst && first.config.target.hasLeader === true);
+  const isAlone = !first.canShare || (isFirst && first.system.target.hasLeader === true);
   const openMax = Math.min(isPlain ? 2 : WORKLOADS_PER_TRIAL_MAX, Math.floor(clients / 2));
   const sizeMax = !isWorkloadOpen ? Infinity : isAlone ? 1 : openMax;
   const isCovered = (one: WorkloadChoice): boolean =>
@@ -62,6 +62,6 @@ export function drawWorkloadMix(
   return mix;
 }
 
-export function hasMarkers({ config }: WorkloadChoice): boolean {
-  return config.workload.markerWrite !== undefined;
+export function hasMarkers({ workload }: WorkloadChoice): boolean {
+  return workload.markerWrite !== undefined;
 }

@@ -14,10 +14,10 @@ import { parseUsesFlag } from './servers.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { isTargetFileSpecifier } from '../../targets/file/load.ts';
 import { findInCatalog, splitVersion } from '../../targets/install/catalog.ts';
-import { readRunConfig } from '../../plan/run-config.ts';
 import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
 import { generateTargetFile } from './target-file.ts';
 import { type ExperimentControl, sendText } from '../control.ts';
+import { planSoleWorkload } from '../../plan/run-plan.ts';
 
 export interface InitFlags extends PlacementFlags {
   readonly address?: string;
@@ -130,7 +130,7 @@ export async function setUpExistingTarget(target: string, flags: InitFlags): Pro
   const options = Object.fromEntries(
     Object.entries(given).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
   );
-  const config = await readRunConfig({
+  const config = await planSoleWorkload({
     ...DEFAULT_RUN_FLAGS,
     ...options,
     target,
@@ -138,11 +138,11 @@ export async function setUpExistingTarget(target: string, flags: InitFlags): Pro
     dryRun: true,
   });
   const isBuiltIn = findInCatalog(splitVersion(target).target) !== undefined;
-  const isStarted = config.clusterKind.runsLocalPrograms;
+  const isStarted = config.system.clusterKind.runsLocalPrograms;
   return {
     suite: {
       target,
-      name: config.target.name,
+      name: config.system.target.name,
       ...(workload !== undefined && { workloads: [workload] }),
       options,
       hint: DRAWN_FAULTS_HINT,
@@ -152,7 +152,7 @@ export async function setUpExistingTarget(target: string, flags: InitFlags): Pro
     programs:
       isBuiltIn && isStarted
         ? [target]
-        : (config.target.servers?.list.map((one) => one.target) ?? []),
+        : (config.system.target.servers?.list.map((one) => one.target) ?? []),
   };
 }
 

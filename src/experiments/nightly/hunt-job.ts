@@ -37,7 +37,7 @@ export async function runHuntJob(
     await requireHuntable(prepared.space, signal);
     // A suite may give a target another name.
     const rename = (name: string): string =>
-      cell.target + name.slice(prepared.space.base.target.name.length);
+      cell.target + name.slice(prepared.space.base.system.target.name.length);
     const report = async (finding: HuntFinding): Promise<void> =>
       slice.onFinding(toFindingFacts(finding, rename(finding.name)), await readReplay(finding));
     const observer: HuntObserver = {

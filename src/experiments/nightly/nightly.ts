@@ -9,10 +9,10 @@ import { runNightlySuite } from './run-nightly.ts';
 import { refuseDataLossInSeries } from '../guards/data-loss.ts';
 import { namesRunningCluster } from '../../plan/flags/endpoints-flag.ts';
 import { sendRemainingKeys, sendSeriesWrites } from '../guards/footprint.ts';
-import { readRunConfig } from '../../plan/run-config.ts';
 import type { NightlyResult } from './result.ts';
 import { type ExperimentControl, type ExperimentResult, sendNote, sendText } from '../control.ts';
 import { parseShard, type Shard } from '../../lib/shard.ts';
+import { planSoleWorkload } from '../../plan/run-plan.ts';
 
 export interface NightlyFlags {
   readonly config?: string;
@@ -45,7 +45,7 @@ export async function runNightlyCommand(
   for (const warning of suite.warnings ?? []) sendNote(control, `warning: ${warning}\n`);
   const running = cells.filter(({ options }) => namesRunningCluster(options));
   const configs = await Promise.all(
-    running.map(({ options }) => readRunConfig(toRunFlags(options))),
+    running.map(({ options }) => planSoleWorkload(toRunFlags(options))),
   );
   sendSeriesWrites(control, configs);
   if (flags.dryRun === true) {

@@ -31,12 +31,12 @@ import { gongRevision } from '../run/revision.ts';
 import { takeWebhookFromEnv } from './digest.ts';
 import { makeDirectory } from '../../report/failure/files.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { readRunConfig } from '../../plan/run-config.ts';
 import { digestInputs } from '../sweep/inputs.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
 import { type ExperimentControl, sendStart } from '../control.ts';
 import { interruptExit } from '../../lib/exit-codes.ts';
 import type { Shard } from '../../lib/shard.ts';
+import { planSoleWorkload } from '../../plan/run-plan.ts';
 
 /** The same command resumes an unfinished nightly run within this time. */
 const RESUME_WINDOW_MS = 24 * 3600 * 1000;
@@ -248,9 +248,9 @@ export async function computeVersionHashes(
 async function hashTargetVersion(cells: readonly Combination[], revision: string): Promise<string> {
   const runs = [];
   for (const { options } of cells) {
-    runs.push({ config: await readRunConfig(toRunFlags(options)), options });
+    runs.push({ config: await planSoleWorkload(toRunFlags(options)), options });
   }
-  const isBuiltIn = runs.some(({ config }) => !config.isUserTarget);
+  const isBuiltIn = runs.some(({ config }) => !config.system.isUserTarget);
   try {
     // The names of the inputs are paths, which differ between machines.
     return shortHash([isBuiltIn && revision, Object.values(await digestInputs(runs)).toSorted()]);

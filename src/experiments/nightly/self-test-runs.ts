@@ -10,7 +10,7 @@ import {
   WRITE_FUNCTIONS,
 } from '../../targets/client-bugs.ts';
 import { isModulePath } from '../../lib/module-path.ts';
-import type { RunConfig } from '../../plan/run-config.ts';
+import type { RunPlan } from '../../plan/run-plan.ts';
 
 /** A self-test run: one combination of the suite with a planted bug that the run must detect. */
 export interface PlantedBugRunSpec {
@@ -81,15 +81,18 @@ const HARD_TO_TRIGGER_BUGS: ReadonlySet<string> = new Set([
 /** Lists the planted bugs that can have an effect on a combination. */
 export function listApplicablePlantedBugs(
   options: CombinationOptions,
-  config: RunConfig,
+  config: RunPlan,
 ): readonly string[] {
-  const { workload, nodes, readMode, readFrom, target, clusterKind } = config;
+  const [{ nodes, readMode, readFrom, target, clusterKind }, [{ workload }]] = [
+    config.system,
+    config.workloads,
+  ];
   const ofClients = listClientBugs(config);
   if (!isReferenceTarget(options) || !clusterKind.runsLocalPrograms) return ofClients;
   const traits: BugTriggerConditions = {
     workload,
     nodes,
-    faults: listDrawableFaults(config, options.nemesis ?? 'none', config.spares),
+    faults: listDrawableFaults(config, options.nemesis ?? 'none', config.system.spares),
     confirmsReads: readMode === target.readModes[0] && readFrom !== 'follower',
   };
   const ofNodes = Object.entries({ ...BUGS_NEEDING_NO_FAULT, ...FAULT_TRIGGERED_BUGS });
@@ -101,7 +104,7 @@ export function listSimulatedBugs(workload: Workload | undefined): readonly stri
   return [...SIMULATOR_ONLY_BUGS, ...(isReading ? SIMULATED_READ_BUGS : [])];
 }
 
-function listClientBugs({ workload, model }: RunConfig): readonly string[] {
+function listClientBugs({ workloads: [{ workload, model }] }: RunPlan): readonly string[] {
   // A planted client bug imitates the results of built-in functions.
   if (isModulePath(model)) return [];
   if (workload.functions.includes('txn')) return [INVENTED_VALUES_BUG.name];

@@ -23,10 +23,10 @@ import { DEFAULT_SURVIVED_FAULTS } from '../../plan/system.ts';
 import { loadExpectFlagFile } from '../../plan/expectations.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, requireOneOf } from '../../plan/flags/flag-values.ts';
-import { readRunConfig, type RunConfig, type RunFlags } from '../../plan/run-config.ts';
 import { listApplicablePlantedBugs, listSimulatedBugs } from './self-test-runs.ts';
-import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
+import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
 import { addReplayOptions } from '../../plan/replay-file.ts';
+import { planSoleWorkload, type RunPlan, listPlanWarnings } from '../../plan/run-plan.ts';
 
 /** The configuration that applies if there is no configuration file. */
 const DEFAULT_CONFIG: GongConfig = { suites: { nightly: {} } };
@@ -112,7 +112,7 @@ export async function readSuite(
     const run = await tryResolveRunConfig(combination.options, warn);
     if (run instanceof UserError) skipped.push(`${combination.id}: ${run.message}`);
     else {
-      for (const warning of run.settingWarnings) warnings.add(warning);
+      for (const warning of listPlanWarnings(run)) warnings.add(warning);
       const plantedBugs = listApplicablePlantedBugs(combination.options, run);
       combinations.push({ ...combination, plantedBugs });
     }
@@ -214,10 +214,10 @@ export function estimateRunSeconds({
 async function tryResolveRunConfig(
   options: CombinationOptions,
   warn?: (text: string) => void,
-): Promise<RunConfig | UserError> {
+): Promise<RunPlan | UserError> {
   try {
     const flags = toRunFlags(options);
-    const config = await readRunConfig(flags);
+    const config = await planSoleWorkload(flags);
     await loadExpectFlagFile(flags, warn);
     return config;
   } catch (error) {
@@ -239,15 +239,16 @@ async function findDefaultWorkloadAndFaults(
   // An invalid fault option must fail in its combination, and not remove the fault.
   const plain = withNemesis(options, 'none');
   let fallback: string | undefined;
-  const { workload, target, clusterKind } = await readRunConfig(toRunFlags(plain)).catch(
-    (error: unknown) => {
-      // A target with functions of its own supports no built-in workload.
-      if (listed === undefined || !(error instanceof UserError) || error.code !== 'GONG-E147')
-        throw error;
-      fallback = listed;
-      return readRunConfig(toRunFlags({ ...plain, workload: listed }));
-    },
-  );
+  const {
+    system: { target, clusterKind },
+    workloads: [{ workload }],
+  } = await planSoleWorkload(toRunFlags(plain)).catch((error: unknown) => {
+    // A target with functions of its own supports no built-in workload.
+    if (listed === undefined || !(error instanceof UserError) || error.code !== 'GONG-E147')
+      throw error;
+    fallback = listed;
+    return planSoleWorkload(toRunFlags({ ...plain, workload: listed }));
+  });
   if (clusterKind.injectsOnlyNamedFaults === true) {
     warn(`with ${clusterKind.flag}, a suite injects only the faults that it lists in nemeses`);
     return { workloads: [workload.name], nemeses: ['none'] };
@@ -259,7 +260,7 @@ async function findDefaultWorkloadAndFaults(
   const nemeses: string[] = [];
   for (const nemesis of new Set(['none', ...ofKinds, ofKinds.join(',') || 'none'])) {
     const flags = toRunFlags({ ...plain, workload: fallback ?? workload.name, nemesis });
-    const config = await readRunConfig(flags).catch((error: unknown) => {
+    const config = await planSoleWorkload(flags).catch((error: unknown) => {
       if (error instanceof UserError && error.code === 'GONG-E022')
         warn(`default faults are omitted: ${error.message}`);
     });

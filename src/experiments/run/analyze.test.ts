@@ -6,15 +6,16 @@ import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 import { openRecordedRun } from '../../dev/testing/recorded-runs.ts';
 import type { UncheckedRunResult } from '../../harness/run-options.ts';
 import { systemClock } from '../../harness/system-clock.ts';
-import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
+import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
 import { readRunRecord } from '../../report/index.ts';
 import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
 import { type Manifest, readManifest, writeManifest } from '../../results/manifest.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { SCRIPTED_BENCH_ARGS, scriptRepetitions } from '../bench/testing/scripted-repetitions.ts';
 import { analyzeRun } from './analyze.ts';
-import { readRunConfig, type RunFlags } from '../../plan/run-config.ts';
 import { performRun } from './run.ts';
+import { planSoleWorkload } from '../../plan/run-plan.ts';
+import { SILENT_VIEW } from './view.ts';
 
 /** Analyzes the files of a directory as if a run had just recorded them. */
 async function analyze(
@@ -23,22 +24,23 @@ async function analyze(
   end: Partial<UncheckedRunResult> = {},
 ) {
   const flags = { ...DEFAULT_RUN_FLAGS, ...given };
-  const config = await readRunConfig(flags);
+  const plan = await planSoleWorkload(flags);
   const { statistics, manifest } = await readRunRecord(paths.root);
   const { verdict } = await judgeFile(paths.history, { model: manifest?.model ?? '' });
   const result = { statistics, isComplete: true, ...end } as UncheckedRunResult;
   const lists = { exits: [], findings: [], errors: [], notes: [] };
-  const recorded = { config, result, ...lists, checker: { verdict: async () => verdict } };
+  const recorded = { plan, result, ...lists, checker: { verdict: async () => verdict } };
   const context = {
-    config,
-    flags,
+    plan,
     paths: { ...paths, discard: async () => {} },
     control: { signal: new AbortController().signal, onEvent() {} },
     hooks: {},
-    view: { stage() {}, progress() {} },
+    view: SILENT_VIEW,
     clock: systemClock(),
   };
-  return analyzeRun({ ...recorded, [Symbol.asyncDispose]: async () => {} }, context);
+  return analyzeRun({ ...recorded, [Symbol.asyncDispose]: async () => {} }, context, {
+    honorsPromise: flags.allowDocumented === true,
+  });
 }
 
 async function changeManifest({ manifest }: RunPaths, change: Partial<Manifest>): Promise<void> {

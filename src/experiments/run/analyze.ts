@@ -29,7 +29,7 @@ import {
   formatUtcDate,
   type KnownViolationsFile,
 } from '../../plan/expectations.ts';
-import type { RecordedRun, RunContext } from './record.ts';
+import type { RecordedWorkload, RunContext } from './record.ts';
 import { checkCatchUpGate } from '../../plan/lag-measurement.ts';
 import { suggestReplicasFlag } from '../../plan/replicas.ts';
 import { checkProbeWrites } from '../../harness/gates/probe-writes.ts';
@@ -39,7 +39,7 @@ import { decideExcuses } from '../../results/excuses.ts';
 /** The checker's time budget after an interruption, when the user wants a quick exit. */
 const INTERRUPTED_CHECK_BUDGET_NS = 5_000_000_000;
 
-export interface AnalyzedRun extends Pick<RecordedRun, 'config' | 'errors'> {
+export interface AnalyzedRun extends Pick<RecordedWorkload, 'plan' | 'errors'> {
   /** The same facts that the saved run directory will contain. */
   readonly results: RunResults & { readonly outcome: RunOutcome };
   /** The exit code, not counting errors in writing the reports. */
@@ -49,16 +49,23 @@ export interface AnalyzedRun extends Pick<RecordedRun, 'config' | 'errors'> {
   readonly program: TestedProgram | null;
 }
 
+export interface RunExcuses {
+  /** The file of `--expect`. */
+  readonly expected?: KnownViolationsFile | undefined;
+  /** Whether the anomalies that the target documents are excused. */
+  readonly honorsPromise: boolean;
+}
+
 /**
  * Checks the history, evaluates the thresholds, diagnoses the violations and applies the excuses.
  * An error in one step becomes a result of the run, and a failed diagnosis excuses nothing.
  */
 export async function analyzeRun(
-  recorded: RecordedRun,
+  recorded: RecordedWorkload,
   context: RunContext,
-  expected?: KnownViolationsFile,
+  { expected, honorsPromise }: RunExcuses,
 ): Promise<AnalyzedRun> {
-  const [{ paths, control, flags }, { config, result, exits, findings }] = [context, recorded];
+  const [{ paths, control }, { plan, result, exits, findings }] = [context, recorded];
   const errors = [...recorded.errors];
   const attempt = <T>(step: Promise<T>): Promise<T | undefined> =>
     step.catch((error: unknown) => void errors.push(error));
@@ -76,7 +83,10 @@ export async function analyzeRun(
   const measured = evaluateThresholds(recorded, staleness, verdict);
   await attempt(saveMeasurements(measured, recorded, context));
 
-  const { target, workload, promise } = config;
+  const [{ target, clusterKind }, [{ workload, promise, hasWeakReads }]] = [
+    plan.system,
+    plan.workloads,
+  ];
   const today = formatUtcDate(new Date(manifest?.startedAt ?? Date.now()));
   const run = { target: target.name, workload: workload.name, today };
   const assessed = await attempt(
@@ -90,8 +100,11 @@ export async function analyzeRun(
   );
   const { assessment, verdict: shown = verdict } = assessed ?? {};
   if (shown !== undefined && shown !== verdict) await attempt(saveVerdict(shown, context));
-  const excuses = decideExcuses(assessment ?? {}, flags.allowDocumented === true);
-  const hints = suggestReplicasFlag(config, assessment?.anomalies);
+  const excuses = decideExcuses(assessment ?? {}, honorsPromise);
+  const hints = suggestReplicasFlag(
+    { clusterKind, plan: plan.faults.planned, hasWeakReads },
+    assessment?.anomalies,
+  );
   for (const hint of hints) sendNote(control, `note: ${hint}\n`);
   const outcome: RunOutcome = {
     exit: interruptExit(control.signal) ?? EXIT.pass,
@@ -122,34 +135,35 @@ export async function analyzeRun(
   };
   const exit = exitCodeOfResults(listCheckResults({ ...facts, outcome }, excuses.isApplied));
   const results = { ...facts, outcome: { ...outcome, exit } };
-  return { config, errors, results, exit, reads, program: manifest?.program ?? null };
+  return { plan, errors, results, exit, reads, program: manifest?.program ?? null };
 }
 
 /** Only a threshold or the workload needs the staleness before the reports. */
 async function measureStaleness(
-  { config, result }: RecordedRun,
+  { plan, result }: RecordedWorkload,
   { paths }: RunContext,
   reads: ReadMeasurements,
 ): Promise<StalenessReport | undefined> {
   if (result?.statistics === undefined) return undefined;
-  const hasLimit = config.thresholds.some(({ metric }) => metric.type === 'staleness');
+  const [{ workload, thresholds }] = plan.workloads;
+  const hasLimit = thresholds.some(({ metric }) => metric.type === 'staleness');
   if ((hasLimit && result.isComplete) || result.catchUp !== undefined) return reads.staleness();
-  if (config.workload.countsUp !== true) return undefined;
+  if (workload.countsUp !== true) return undefined;
   const { size } = statSync(paths.history);
   const isSmall =
-    size > 0 && (size <= MEASURED_HISTORY_BYTES_MAX || config.workload.polling !== undefined);
+    size > 0 && (size <= MEASURED_HISTORY_BYTES_MAX || workload.polling !== undefined);
   return isSmall || result.hasMissingWrites ? reads.staleness() : undefined;
 }
 
 async function checkHistory(
-  recorded: RecordedRun,
+  recorded: RecordedWorkload,
   context: RunContext,
   staleness: StalenessReport | undefined,
 ): Promise<JudgeVerdict> {
-  const [{ paths, view, hooks }, { config, checker, result, exits }] = [context, recorded];
+  const [{ paths, view, hooks }, { plan, checker, result, exits }] = [context, recorded];
   view.stage('judge');
   hooks.onStage?.('judge');
-  const [budget, { model }] = [checkerBudget(recorded, context), config.workload];
+  const [budget, { model }] = [checkerBudget(recorded, context), plan.workloads[0].workload];
   let verdict = await checker.verdict(budget, result?.epochs);
   // A model that allows stale reads also accepts the final reads after a lost write, and the value of
   // a failed one. The manifest then names the workload's strict model, so that `gong check` reaches
@@ -165,29 +179,34 @@ async function checkHistory(
 
 async function labelVersions(
   verdict: JudgeVerdict,
-  { config, result }: RecordedRun,
+  { plan, result }: RecordedWorkload,
   { paths }: RunContext,
 ) {
-  if (config.versions === undefined || result === undefined) return verdict;
-  const versions = { first: config.versions.first, faults: result.faults };
+  const first = plan.faults.versions?.first;
+  if (first === undefined || result === undefined) return verdict;
+  const versions = { first, faults: result.faults };
   return analyzeVerdict(verdict).labelVersions(versions, paths.history);
 }
 
-async function saveVerdict(verdict: JudgeVerdict, { config, paths, hooks }: RunContext) {
+async function saveVerdict(verdict: JudgeVerdict, { plan, paths, hooks }: RunContext) {
   hooks.onStage?.('report');
-  await writeJson(paths.verdict, { ...toStoredVerdict(verdict), plantedBug: config.defect?.name });
+  await writeJson(paths.verdict, {
+    ...toStoredVerdict(verdict),
+    plantedBug: plan.system.defect?.name,
+  });
 }
 
 type Measurements = Pick<RunResults, 'statistics' | 'gateFailures'>;
 
 /** Thresholds are meaningless for a partial run. */
 function evaluateThresholds(
-  { config, result, findings }: RecordedRun,
+  { plan, result, findings }: RecordedWorkload,
   staleness: StalenessReport | undefined,
   verdict: JudgeVerdict | undefined,
 ): Measurements {
   const snapshot = result?.statistics;
-  const limits = result?.isComplete === true ? config.thresholds : [];
+  const [{ workload, thresholds }] = plan.workloads;
+  const limits = result?.isComplete === true ? thresholds : [];
   if (snapshot === undefined || (limits.length === 0 && staleness === undefined))
     return { statistics: snapshot, gateFailures: [] };
   const convergence = verdict && analyzeVerdict(verdict).convergence;
@@ -201,8 +220,8 @@ function evaluateThresholds(
   const gateFailures = [
     ...checkDeliveryGate(limits, statistics),
     ...checkCatchUpGate(limits, result?.catchUp),
-    ...(config.workload.polling && config.plan.length === 0
-      ? checkProbeWrites(statistics, config.durationNs)
+    ...(workload.polling && plan.faults.planned.length === 0
+      ? checkProbeWrites(statistics, plan.durationNs)
       : []),
   ];
   return { statistics, gateFailures: hasStalled ? [] : gateFailures };
@@ -210,19 +229,19 @@ function evaluateThresholds(
 
 async function saveMeasurements(
   { statistics, gateFailures }: Measurements,
-  { config, result }: RecordedRun,
+  { plan, result }: RecordedWorkload,
   { paths, clock }: RunContext,
 ): Promise<void> {
   if (statistics === result?.statistics) return;
-  const plantedBug = config.defect?.name;
+  const plantedBug = plan.system.defect?.name;
   await writeJson(paths.stats, { ...statistics, load: result?.load, plantedBug });
   using log = new ClusterEventLogWriter(paths.cluster);
   for (const failure of gateFailures) log.append({ time: clock.now(), type: 'gate', ...failure });
 }
 
-function checkerBudget({ config }: RecordedRun, { control, hooks }: RunContext): IsolationBudget {
-  const signal = hooks.isTrial === true ? delayAbort(control.signal) : control.signal;
-  const [{ timeNs, memoryBytes }, isInterrupted] = [config.budget, control.signal.aborted];
+function checkerBudget({ plan }: RecordedWorkload, { control }: RunContext): IsolationBudget {
+  const signal = plan.purpose === 'trial' ? delayAbort(control.signal) : control.signal;
+  const [{ timeNs, memoryBytes }, isInterrupted] = [plan.rules.budget, control.signal.aborted];
   return {
     budgetNs: isInterrupted ? Math.min(timeNs, INTERRUPTED_CHECK_BUDGET_NS) : timeNs,
     memoryBytesMax: memoryBytes,

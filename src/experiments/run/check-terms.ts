@@ -4,7 +4,7 @@ import path from 'node:path';
 import type { ConsistencyPromise } from '../../contracts/target.ts';
 import { isModulePath } from '../../lib/module-path.ts';
 import type { CheckTerms } from '../../results/manifest.ts';
-import type { RunConfig } from '../../plan/run-config.ts';
+import type { WorkloadPlan } from '../../plan/workloads.ts';
 
 /** An import, or any call with the path of a module or JSON file, as with `createRequire` or `new URL`. */
 const RELATIVE_IMPORT_PATTERN =
@@ -16,10 +16,10 @@ const DESCRIPTIVE_MEMBERS = ['note', 'models', 'leaderServesReads'];
 const digest = (text: string): string => hash('sha256', text).slice(0, 16);
 
 export function digestCheckTerms(
-  configs: readonly Pick<RunConfig, 'workload' | 'promise'>[],
+  workloads: readonly Pick<WorkloadPlan, 'workload' | 'promise'>[],
 ): Readonly<Record<string, CheckTerms>> {
   return Object.fromEntries(
-    configs.map(({ workload: { name }, promise }) => {
+    workloads.map(({ workload: { name }, promise }) => {
       // A checkout on another system may change the ends of the lines.
       const texts = listWorkloadFiles(name).map((file) =>
         readFileSync(file, 'utf8').replaceAll('\r\n', '\n'),

@@ -14,7 +14,8 @@ import {
 import { flagOfOption } from '../../lib/options/command-line.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { digestCheckTerms, listWorkloadFiles } from './check-terms.ts';
-import { listWorkloadNames, readRunConfig } from '../../plan/run-config.ts';
+import { listWorkloadNames } from '../../plan/requested-workloads.ts';
+import { planSoleWorkload } from '../../plan/run-plan.ts';
 
 /** The other options cannot hide a failure other than by fixing it. */
 const TEST_OPTIONS = listOptionsAffecting('setup', 'load', 'faults', 'checks');
@@ -80,8 +81,11 @@ async function inferChangedTerm(
       ...omitOptions(options, ['schedule']),
       set: set.filter((one) => !isWorkloadSetting(one)),
     };
-    const configs = names.map((workload) => readRunConfig({ ...own, workload, dryRun: true }));
-    return Promise.all(configs).then(digestCheckTerms, () => undefined);
+    const plans = names.map((workload) => planSoleWorkload({ ...own, workload, dryRun: true }));
+    return Promise.all(plans).then(
+      (all) => digestCheckTerms(all.flatMap((one) => one.workloads)),
+      () => undefined,
+    );
   };
   const stored = addImpliedOptions({ schedule });
   // The files of the faulty store may no longer exist.

@@ -9,13 +9,12 @@ import {
 import { documentedAnomalies } from '../../plan/documented-anomalies.ts';
 import { recordFootprint } from '../guards/footprint.ts';
 import { gongRevision } from './revision.ts';
-import { formatWorkloadNames, type RunConfig, type RunFlags } from '../../plan/run-config.ts';
 import { collectEffectiveSettings, collectTargetSettings } from './recorded-settings.ts';
 import { locateProgram } from './tested-program.ts';
-import type { GivenOptions } from '../../lib/options/values.ts';
+import type { GivenOptions, RunFlags } from '../../lib/options/values.ts';
 import { parseStoredArgs } from '../../lib/options/command-line.ts';
 import { digestCheckTerms } from './check-terms.ts';
-import { findClientIsolation } from '../../plan/flags/isolation-flag.ts';
+import { formatWorkloadNames, type RunPlan, findPlannedIsolation } from '../../plan/run-plan.ts';
 
 export interface ManifestInputs {
   readonly flags: RunFlags;
@@ -27,19 +26,18 @@ export interface ManifestInputs {
   readonly suite: string;
   /** Additional settings to record that are not options of `gong run`. */
   readonly settings?: Manifest['config'];
-  readonly isSimultaneous?: boolean;
 }
 
 /** `gong nightly` sets this variable to the source of the command lines that it generates. */
 export const ARGV_SOURCE_ENV_VAR = 'GONG_ARGV_FROM';
 
 /** Builds the manifest before a run starts. Throws a UserError if the program is not installed. */
-export async function buildManifest(config: RunConfig, run: ManifestInputs): Promise<Manifest> {
-  const { seed, plan } = config;
+export async function buildManifest(plan: RunPlan, run: ManifestInputs): Promise<Manifest> {
+  const { seed, system } = plan;
   const { flags, argv, startedAt, suite } = run;
   const argvFrom = process.env[ARGV_SOURCE_ENV_VAR];
-  const protocol = config.target.clientProtocol?.(config.settings);
-  const footprint = recordFootprint(config);
+  const protocol = system.target.clientProtocol?.(system.settings);
+  const footprint = recordFootprint(system);
   return {
     schema: MANIFEST_SCHEMA_VERSION,
     gong: packageJson.version,
@@ -52,47 +50,46 @@ export async function buildManifest(config: RunConfig, run: ManifestInputs): Pro
     ...(argvFrom === undefined ? undefined : { argvFrom }),
     startedAt: startedAt.toISOString(),
     suite,
-    ...(run.isSimultaneous === true && { isSimultaneous: true }),
+    ...(plan.purpose === 'pair' && { isSimultaneous: true }),
     seed,
-    target: config.target.name,
-    program: { ...locateProgram(config), ...(protocol !== undefined && { protocol }) },
-    ...(config.defect === undefined ? undefined : { plantedBug: config.defect.name }),
-    cluster: config.clusterKind.name,
-    nodes: config.nodes,
-    ...(config.roundTrips && { rtt: config.roundTrips.description }),
-    workload: formatWorkloadNames(config),
-    ...(config.workloads === undefined
-      ? describeCheck(config)
-      : {
-          workloads: config.workloads.map(({ workload }) => workload.name),
-          model: config.workloads.map(({ model }) => model).join(','),
-        }),
-    terms: digestCheckTerms(config.workloads ?? [config]),
+    target: system.target.name,
+    program: { ...locateProgram(plan), ...(protocol !== undefined && { protocol }) },
+    ...(system.defect === undefined ? undefined : { plantedBug: system.defect.name }),
+    cluster: system.clusterKind.name,
+    nodes: system.nodes,
+    ...(system.roundTrips && { rtt: system.roundTrips.description }),
+    ...describeWorkloads(plan),
     ...(footprint && { footprint }),
-    config: { ...collectEffectiveSettings(flags, config), ...run.settings },
-    plan,
+    config: { ...collectEffectiveSettings(flags, plan), ...run.settings },
+    plan: plan.faults.planned,
   };
 }
 
 /** Records the guarantee and the settings that the servers reported after their start. */
-export async function recordServerSettings(path: string, config: RunConfig): Promise<void> {
-  const { isolation: _isolation, allow: _allow, ...manifest } = await readManifest(path);
-  const settings = { ...manifest.config, ...collectTargetSettings(config) };
-  const terms = digestCheckTerms([config]);
-  await writeManifest(path, { ...manifest, ...describeCheck(config), terms, config: settings });
+export async function recordRevisedPlan(path: string, plan: RunPlan): Promise<void> {
+  const manifest = await readManifest(path);
+  const config = { ...manifest.config, ...collectTargetSettings(plan) };
+  await writeManifest(path, { ...manifest, ...describeWorkloads(plan), config });
 }
 
-function describeCheck(
-  config: RunConfig,
-): Pick<Manifest, 'model' | 'isolation' | 'clientIsolation' | 'allow' | 'documented'> {
+/** A field without a value is undefined, so that it replaces that of an earlier plan. */
+function describeWorkloads(plan: RunPlan) {
+  const { system, workloads } = plan;
+  const [workload, terms] = [formatWorkloadNames(plan), digestCheckTerms(workloads)];
+  const model = workloads.map((one) => one.model).join(',');
+  if (workloads.length > 1)
+    return { workload, workloads: workloads.map((one) => one.workload.name), model, terms };
+  const [sole] = workloads;
   return {
-    model: config.model,
-    ...(config.isolation === undefined ? undefined : { isolation: config.isolation }),
-    clientIsolation: findClientIsolation(config),
-    ...(config.allow && { allow: config.allow }),
+    workload,
+    model,
+    isolation: sole.isolation,
+    clientIsolation: findPlannedIsolation(plan),
+    allow: sole.allow,
     documented: {
-      ...documentedAnomalies(config.promise, config.workload),
-      isRaft: config.target.protocol === 'raft',
+      ...documentedAnomalies(sole.promise, sole.workload),
+      isRaft: system.target.protocol === 'raft',
     },
+    terms,
   };
 }

@@ -7,13 +7,13 @@ import { readManifest, updateManifest, writeManifest } from '../../results/manif
 import type { RunPaths } from '../../results/paths.ts';
 import { locateWorkload } from '../../results/workloads.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
-import type { ExperimentEvent } from '../control.ts';
-import { type AnalyzedRun, analyzeRun } from './analyze.ts';
-import type { KnownViolationsFile } from '../../plan/expectations.ts';
+import { type ExperimentEvent, nestControl } from '../control.ts';
+import { type AnalyzedRun, analyzeRun, type RunExcuses } from './analyze.ts';
 import { buildManifest, type ManifestInputs } from './manifest.ts';
-import type { RunConfig } from '../../plan/run-config.ts';
 import { publishRun } from './publish.ts';
 import type { RecordedRun, RunContext } from './record.ts';
+import { type RunPlan, narrowToWorkload } from '../../plan/run-plan.ts';
+import { SILENT_VIEW } from './view.ts';
 
 /**
  * Creates the directory of each workload, with a link to the logs of the nodes.
@@ -21,21 +21,24 @@ import type { RecordedRun, RunContext } from './record.ts';
  * @throws UserError (`infrastructure`, GONG-E041)
  */
 export async function createWorkloadDirectories(
-  { workloads = [] }: RunConfig,
+  plan: RunPlan,
   run: ManifestInputs,
   paths: RunPaths,
 ): Promise<void> {
-  for (const config of workloads) {
-    const { root, logsDir, manifest } = locateWorkload(paths.root, config.workload.name);
+  for (const one of plan.workloads) {
+    const { root, logsDir, manifest } = locateWorkload(paths.root, one.workload.name);
     try {
       await makeDirectories(root);
       await symlink(path.relative(root, paths.logsDir), logsDir);
     } catch (cause) {
       throw makeFileWriteError(root, cause);
     }
-    const { ratePerSecond } = config.load;
+    const { ratePerSecond } = one.load;
     const flags = { ...run.flags, ...(ratePerSecond && { rate: `${ratePerSecond}/s` }) };
-    await writeManifest(manifest, await buildManifest(config, { ...run, flags }));
+    await writeManifest(
+      manifest,
+      await buildManifest(narrowToWorkload(plan, one), { ...run, flags }),
+    );
   }
 }
 
@@ -47,31 +50,28 @@ export async function createWorkloadDirectories(
 export async function analyzeWorkloads(
   recorded: RecordedRun,
   context: RunContext,
-  expected: KnownViolationsFile | undefined,
+  excuses: RunExcuses,
   argv: readonly string[],
 ): Promise<AnalyzedRun> {
-  await using _checkers = recorded;
+  await using checkers = new AsyncDisposableStack();
+  for (const one of recorded.workloads) checkers.use(one);
   const errors = new Set<unknown>();
   // The run reports once for all workloads.
   const onEvent = (event: ExperimentEvent): void => {
     if (event.type === 'error') errors.add(event.error);
     else if (event.type === 'note') context.control.onEvent(event);
   };
-  const control = { ...context.control, onEvent };
-  const hooks = { ...context.hooks, isQuiet: true, view: context.view };
-  const view = { progress: () => {}, stage: () => {} };
+  const control = nestControl({ ...context.control, onEvent });
   context.view.stage('judge');
   const analyzed: (AnalyzedRun & AnalyzedRun['results'] & { name: string; directory: string })[] =
     [];
-  for (const one of recorded.workloads ?? []) {
-    const paths = {
-      ...context.paths,
-      ...locateWorkload(context.paths.root, one.config.workload.name),
-    };
-    const own = { ...context, config: one.config, paths, control, hooks, view };
+  for (const one of recorded.workloads) {
+    const { name } = one.plan.workloads[0].workload;
+    const paths = { ...context.paths, ...locateWorkload(context.paths.root, name) };
+    const own = { ...context, plan: one.plan, paths, control, view: SILENT_VIEW };
     const copyErrors: unknown[] = [];
     await copyProgram(context.paths, paths).catch((error: unknown) => copyErrors.push(error));
-    const run = await analyzeRun({ ...one, errors: [...one.errors, ...copyErrors] }, own, expected);
+    const run = await analyzeRun({ ...one, errors: [...one.errors, ...copyErrors] }, own, excuses);
     const { exit } = await publishRun(run, own, argv);
     const results = { ...run.results, outcome: { ...run.results.outcome, exit } };
     analyzed.push({
@@ -79,7 +79,7 @@ export async function analyzeWorkloads(
       ...results,
       results,
       exit,
-      name: one.config.workload.name,
+      name,
       directory: paths.root,
     });
   }
@@ -90,7 +90,7 @@ export async function analyzeWorkloads(
     directory,
   }));
   return {
-    config: context.config,
+    plan: recorded.plan,
     errors: [...errors],
     results: { ...results, workloads },
     exit,

@@ -12,7 +12,6 @@ import { expandSuite } from '../nightly/combinations.ts';
 import { readConfig } from '../nightly/config/read.ts';
 import { readSuite } from '../nightly/suite.ts';
 import { buildManifest } from './manifest.ts';
-import { readRunConfig } from '../../plan/run-config.ts';
 import {
   type GivenOptions,
   type OptionName,
@@ -30,12 +29,13 @@ import {
 } from '../../lib/options/command-line.ts';
 import { addReplayOptions } from '../../plan/replay-file.ts';
 import { resolveRunFlags } from './run.ts';
+import { planSoleWorkload } from '../../plan/run-plan.ts';
 
 const directory = mkdtempSync(path.join(tmpdir(), 'gong-options-'));
 const file = path.join(directory, 'file.json');
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-const config = await readRunConfig(DEFAULT_RUN_FLAGS);
+const config = await planSoleWorkload(DEFAULT_RUN_FLAGS);
 const text = fc.oneof(
   fc.string({ minLength: 1 }),
   fc.constantFrom('--json', '--', "it's $x", 'é\n'),
@@ -129,5 +129,5 @@ test('a stored command with a flag and its negation is replayed with the last on
 
 test('an option with a password is refused before anything is recorded', async () => {
   const flags = { ...DEFAULT_RUN_FLAGS, endpoints: 'http://me:secret@127.0.0.1:1' };
-  await expect(readRunConfig(flags)).rejects.toMatchObject({ code: 'GONG-E149' });
+  await expect(planSoleWorkload(flags)).rejects.toMatchObject({ code: 'GONG-E149' });
 });

@@ -9,12 +9,12 @@ import { RunLog } from '../../results/run-log.ts';
 import { type ExperimentControl, sendNote, sendResult } from '../control.ts';
 import type { AnalyzedRun } from './analyze.ts';
 import { describeRemainingKeys, hasOperations, recordFootprint } from '../guards/footprint.ts';
-import { formatWorkloadNames } from '../../plan/run-config.ts';
 import type { RunContext } from './record.ts';
 import { saveReports } from './save.ts';
 import { describeRunInFull, type RunEnding, sendRunEnding, sendRunSummary } from './summary.ts';
-import { describeDocumentedAnomalies } from '../../plan/system.ts';
 import { nameAppliedExcuse } from '../../results/excuses.ts';
+import { describeDocumentedAnomalies } from '../../plan/documented-anomalies.ts';
+import { formatWorkloadNames } from '../../plan/run-plan.ts';
 
 /** The nodes' archived data is deleted after these exit codes. Only a failed run needs it. */
 const EXITS_THAT_DELETE_NODE_DATA: ReadonlySet<ExitCode> = new Set([
@@ -25,15 +25,22 @@ const EXITS_THAT_DELETE_NODE_DATA: ReadonlySet<ExitCode> = new Set([
 
 /** Sends the summary before it writes the reports, which can be slow and can fail. */
 export async function publishRun(
-  { config, results: facts, exit: known, errors, program, reads }: AnalyzedRun,
+  { plan, results: facts, exit: known, errors, program, reads }: AnalyzedRun,
   context: RunContext,
   args: readonly string[],
 ): Promise<{ readonly exit: ExitCode; readonly json: RunJson; readonly directory: string }> {
-  const { flags, paths, control, clock, hooks } = context;
-  const [{ seed, nodes, target }, { notes = [] }] = [config, facts.outcome];
-  const plantedBug = config.defect?.name;
+  const { paths, control, clock, view } = context;
+  const {
+    inputs: { flags },
+    seed,
+    system,
+    rules,
+    workloads,
+  } = plan;
+  const [{ nodes, target }, { notes = [] }] = [system, facts.outcome];
+  const plantedBug = system.defect?.name;
   const argv = ['gong', ...args];
-  const network = config.roundTrips && { rtt: config.roundTrips.description };
+  const network = system.roundTrips && { rtt: system.roundTrips.description };
   const run = {
     results: facts,
     identity: {
@@ -44,11 +51,12 @@ export async function publishRun(
       ...(plantedBug && { plantedBug }),
       ...network,
     },
-    thresholds: config.thresholds,
-    promise: config.workloads ? undefined : describeDocumentedAnomalies(config),
+    thresholds: workloads.flatMap((one) => one.thresholds),
+    promise:
+      workloads.length > 1 ? undefined : describeDocumentedAnomalies(workloads[0], system.readMode),
   };
-  const hasPage = flags.html !== false && config.maxDiskBytes === undefined;
-  const footprint = recordFootprint(config);
+  const hasPage = flags.html !== false && rules.maxDiskBytes === undefined;
+  const footprint = recordFootprint(system);
   const written = facts.workloads?.map(({ directory }) => runPaths(directory)) ?? [paths];
   const keys = (await Promise.all(written.map(hasOperations))).includes(true)
     ? describeRemainingKeys([footprint], paths.root)
@@ -61,7 +69,7 @@ export async function publishRun(
   };
   const text = describeRunInFull(run);
   sendErrors(errors, context);
-  const isPrinted = flags.json !== true && hooks.isQuiet !== true;
+  const isPrinted = flags.json !== true && view.showsSummary;
   if (isPrinted) sendRunSummary(control, run, endWith(known, hasPage), flags.verbose === true);
   const unsaved = hasStoreFailed(facts, known)
     ? ((await context.nodeData?.save(paths.archiveDir)) ?? [])
@@ -73,15 +81,15 @@ export async function publishRun(
     reads,
     time: clock.now(),
     control,
-    isDiskBounded: config.maxDiskBytes !== undefined,
+    isDiskBounded: rules.maxDiskBytes !== undefined,
     html: flags.html !== false,
-    isOneOfSeveral: hooks.view !== undefined,
+    isOneOfSeveral: control.isNested === true,
   });
   sendErrors(late, context);
   const exit = worstExit([known, ...late.map(exitCodeOf)]);
   if (EXITS_THAT_DELETE_NODE_DATA.has(exit))
     await rm(paths.archiveDir, { recursive: true, force: true });
-  const names = { target: target.name, program, workload: formatWorkloadNames(config) };
+  const names = { target: target.name, program, workload: formatWorkloadNames(plan) };
   const identity = { seed, nodes, plantedBug: plantedBug ?? null, ...names };
   const reportedFacts = { ...facts, outcome: { ...facts.outcome, exit } };
   const json = buildRunJson(reportedFacts, {
@@ -94,8 +102,7 @@ export async function publishRun(
   const ending = endWith(exit, existsSync(paths.report));
   if (ending.page !== undefined) control.onEvent({ type: 'page', file: ending.page });
   if (isPrinted) sendRunEnding(control, run, ending);
-  else if (hooks.view === undefined)
-    sendNote(control, `\n${keys === undefined ? '' : `keys: ${keys}\n`}${ending.status}\n`);
+  else view.note(`\n${keys === undefined ? '' : `keys: ${keys}\n`}${ending.status}\n`);
   const stacks = [...errors, ...late].map((one) => formatErrorForTerminal(one) + formatStack(one));
   appendSummaryToLog(context, [...notes, ...unsaved, text, ...stacks, `exit ${exit}`]);
   return { exit, json, directory: paths.root };

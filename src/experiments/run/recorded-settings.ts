@@ -2,13 +2,14 @@ import type { Manifest } from '../../results/manifest.ts';
 import { workloads } from '../../../workloads/index.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { listEndpointVariables } from '../../plan/flags/endpoints-flag.ts';
-import { readRunConfig, type RunConfig, type RunFlags } from '../../plan/run-config.ts';
 import {
   type OptionName,
   DEFAULT_RUN_FLAGS,
   listOptionsAffecting,
   omitOptions,
+  type RunFlags,
 } from '../../lib/options/values.ts';
+import { planSoleWorkload, type RunPlan, sumLoads, stopsOnViolation } from '../../plan/run-plan.ts';
 
 /** The manifest has these options in other fields, or under other names. */
 const RECORDED_ELSEWHERE: readonly OptionName[] = [
@@ -24,39 +25,43 @@ const RECORDED_ELSEWHERE: readonly OptionName[] = [
 ];
 
 /** Returns the effective value of every option, for `manifest.json`. */
-export function collectEffectiveSettings(flags: RunFlags, config: RunConfig): Manifest['config'] {
+export function collectEffectiveSettings(flags: RunFlags, plan: RunPlan): Manifest['config'] {
+  const { system } = plan;
+  // The directory of each of several workloads has its own values.
+  const [{ load }] = plan.workloads;
   const endpointVariables = listEndpointVariables(flags);
   return {
     ...omitOptions(flags, [...RECORDED_ELSEWHERE, ...listOptionsAffecting('invocation')]),
-    concurrency: config.load.concurrency,
+    concurrency: sumLoads(plan).concurrency,
     rate: flags.rate ?? null,
-    workload: config.load.settings ?? {},
-    keyOps: config.load.keyOps,
-    values: config.load.values ?? null,
+    workload: load.settings ?? {},
+    keyOps: load.keyOps,
+    values: load.values ?? null,
     ...(flags.faultsAtOnce !== undefined && { faultsAtOnce: Number(flags.faultsAtOnce) }),
     schedule: flags.schedule ?? null,
-    ...(config.namedVersion !== undefined && { version: config.namedVersion }),
+    ...(system.namedVersion !== undefined && { version: system.namedVersion }),
     thresholds: flags.threshold,
-    readMode: config.readMode,
-    readFrom: config.readFrom,
-    spares: config.spares,
-    basePort: config.basePort ?? null,
-    stopOnViolation: config.stopOnViolation,
+    readMode: system.readMode,
+    readFrom: system.readFrom,
+    spares: system.spares,
+    basePort: system.basePort ?? null,
+    stopOnViolation: stopsOnViolation(plan),
     maxDisk: flags.maxDisk ?? null,
     endpoints: null,
-    ...config.clusterKind.recordedSettings,
+    ...system.clusterKind.recordedSettings,
     ...(endpointVariables.some((name) => name !== null) && { endpointVariables }),
-    keyPrefix: config.keyPrefix ?? null,
-    ...collectTargetSettings(config),
+    keyPrefix: system.keyPrefix ?? null,
+    ...collectTargetSettings(plan),
   };
 }
 
 /** Returns the target's guarantee, and the settings that determine it. */
-export function collectTargetSettings(config: RunConfig): Manifest['config'] {
+export function collectTargetSettings({ system, workloads }: RunPlan): Manifest['config'] {
+  const [{ isolation, promise }] = workloads;
   return {
-    promises: (config.isolation && config.promise.isolation) ?? config.promise.consistency,
-    ...config.serverSettings,
-    ...config.settings,
+    promises: (isolation && promise.isolation) ?? promise.consistency,
+    ...system.serverSettings,
+    ...system.settings,
   };
 }
 
@@ -78,7 +83,7 @@ export async function readDefaultSettings(
     ...(isKnown && workloads.has(manifest.workload) ? { workload: manifest.workload } : undefined),
   };
   try {
-    const settings = collectEffectiveSettings(flags, await readRunConfig(flags));
+    const settings = collectEffectiveSettings(flags, await planSoleWorkload(flags));
     if (isKnown) return settings;
     return Object.fromEntries(
       Object.entries(settings).filter(([name]) => !TARGET_DEPENDENT_KEYS.includes(name)),

@@ -14,23 +14,25 @@ import { assignRoles, CLIENTS_ROLE } from '../../lib/roles.ts';
 import type { LaunchContext } from '../../plan/cluster-kinds/kind.ts';
 import { mayEraseNodes } from '../../plan/user-code/custom-controls.ts';
 import { refuseDataLoss } from '../guards/data-loss.ts';
-import type { RunConfig } from '../../plan/run-config.ts';
 import { withInstanceRestarts } from '../../clusters/service/instance-restarter.ts';
+import type { RunPlan } from '../../plan/run-plan.ts';
+import type { FaultPlan } from '../../plan/faults/fault-plan.ts';
 
 export interface StartClusterOptions extends Omit<LaunchContext, 'faults' | 'uses'> {
-  readonly config: RunConfig;
+  readonly plan: RunPlan;
   /** Adds a note to the result of the run. */
   readonly recordNote: (text: string) => void;
 }
 
 /** Starts or connects to the cluster, and attaches the fault scripts of the plan. */
 export async function startCluster(options: StartClusterOptions): Promise<Cluster> {
-  const { config, paths, clock, signal, print } = options;
-  const { target, clusterKind, plan, audit, nemeses } = config;
+  const { plan, paths, clock, signal, print } = options;
+  const { system, audit, seed } = plan;
+  const [{ target, clusterKind }, { nemeses, scripts }] = [system, plan.faults];
   // The first probe of a target may create its table or its streams.
-  await refuseDataLoss(config, signal, print);
-  await prepareVersions(config, signal, print);
-  const planned = [...plan, audit?.isolation ?? [], audit?.restart ?? []].flat();
+  await refuseDataLoss(plan, signal, print);
+  await prepareVersions(plan, signal, print);
+  const planned = [...plan.faults.planned, audit?.isolation ?? [], audit?.restart ?? []].flat();
   const faults = planned.flatMap(({ kind }) => nemeses.get(kind) ?? []);
   const uses = new Set(faults.map(({ requires }) => requires));
   const absorbing = [...new Set(faults)].filter((one) => one.absorbExit !== undefined);
@@ -43,21 +45,21 @@ export async function startCluster(options: StartClusterOptions): Promise<Cluste
     faults.length === 0 ? started : withInstanceRestarts(started, { ...parts, print });
   const proxiesClients =
     clusterKind.serviceRoles?.includes(CLIENTS_ROLE) !== true &&
-    plan.some((one) => disturbsClients(nemeses, one));
+    plan.faults.planned.some((one) => disturbsClients(nemeses, one));
   const linked = await withRoleLinks(launched, assignRoles(target.roles, launched), proxiesClients);
   const baseCluster =
     absorbing.length === 0 ? linked : withoutAbsorbedExits(linked, absorbing, options);
   const cluster = clusterKind.startsNodes
     ? withRestarts(withAdminOperations(withDataCorruption(baseCluster, parts), parts), parts)
     : baseCluster;
-  if (config.scripts.length === 0) return cluster;
+  if (scripts.length === 0) return cluster;
   try {
     mkdirSync(paths.logsDir, { recursive: true });
     const hooks = await FaultScriptRunner.startWithWatchdog({
-      scripts: config.scripts,
+      scripts,
       cluster,
-      seed: config.seed,
-      limitNs: config.hookTimeoutNs,
+      seed,
+      limitNs: system.hookTimeoutNs,
       logFile: path.join(paths.logsDir, 'hooks.log'),
       clock,
       signal,
@@ -69,7 +71,7 @@ export async function startCluster(options: StartClusterOptions): Promise<Cluste
   }
 }
 
-function disturbsClients(nemeses: RunConfig['nemeses'], { kind, shape }: PlannedFault): boolean {
+function disturbsClients(nemeses: FaultPlan['nemeses'], { kind, shape }: PlannedFault): boolean {
   const nemesis = nemeses.get(kind);
   const effects = nemesis && listEffects(nemesis, findShape(nemesis, shape));
   return effects?.includes('disturbs-clients') === true;
@@ -99,7 +101,7 @@ function withoutAbsorbedExits(
 
 /** Fetches or builds both versions of an upgrade. */
 export async function prepareVersions(
-  { target, versions }: RunConfig,
+  { system: { target }, faults: { versions } }: RunPlan,
   signal: AbortSignal,
   print: (text: string) => void,
 ): Promise<void> {

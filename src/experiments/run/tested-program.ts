@@ -8,7 +8,8 @@ import { requireProgram } from '../../targets/install/find.ts';
 import { readManifest, updateManifest } from '../../results/manifest.ts';
 import type { TestedProgram } from '../../results/program.ts';
 import { locateEtcd } from '../../targets/etcd/launch.ts';
-import type { RunConfig } from '../../plan/run-config.ts';
+import type { RunPlan } from '../../plan/run-plan.ts';
+import type { FaultPlan } from '../../plan/faults/fault-plan.ts';
 
 const VERSION_TIMEOUT_NS = 5 * SECOND;
 const VERSION_CHARS_MAX = 100;
@@ -18,14 +19,14 @@ const VERSION_CHARS_MAX = 100;
  *
  * @throws UserError (`infrastructure`) if the program of a built-in target is not installed
  */
-export function locateProgram(config: RunConfig): TestedProgram {
+export function locateProgram({ system, faults }: RunPlan): TestedProgram {
   const {
     target: { name },
     namedVersion,
-  } = config;
-  const isLocal = config.clusterKind.runsLocalPrograms;
+  } = system;
+  const isLocal = system.clusterKind.runsLocalPrograms;
   // An upgrade fetches its two programs itself.
-  const isInstalled = isLocal && config.versions === undefined && !config.isUserTarget;
+  const isInstalled = isLocal && faults.versions === undefined && !system.isUserTarget;
   if (!isInstalled || findInCatalog(name) === undefined) return { name, version: null, path: null };
   // etcd has its own error, which names more ways to install it.
   if (name === 'etcd' && namedVersion === undefined) locateEtcd();
@@ -47,7 +48,8 @@ export function isMissingProgramError(error: unknown): boolean {
   );
 }
 
-interface VersionRecordingContext extends Pick<RunConfig, 'target' | 'versions'> {
+interface VersionRecordingContext extends Pick<FaultPlan, 'versions'> {
+  readonly target: Target;
   readonly manifest: string;
   readonly cluster: Cluster;
 }

@@ -5,16 +5,20 @@ import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import { formatRunCommand, formatVictims, withoutDefectFlag } from '../../report/index.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { describeWrites } from '../guards/footprint.ts';
-import type { RunConfig } from '../../plan/run-config.ts';
 import { listRunWarnings } from './warnings.ts';
-import { readsSettingsAfterStart, describeDocumentedAnomalies } from '../../plan/system.ts';
 import { RUN_OPTIONS } from '../../lib/options/table.ts';
-import type { RunFlags } from '../../lib/options/values.ts';
 import { plural } from '../../lib/text.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { describeAuditOmission } from '../../report/text/audit.ts';
 import { formatTable } from '../../report/text/table.ts';
 import { describeRoundTrips } from '../../plan/flags/round-trips.ts';
+import { describeDocumentedAnomalies } from '../../plan/documented-anomalies.ts';
+import { readsSettingsAfterStart } from '../../plan/load-system.ts';
+import type { RunPlan } from '../../plan/run-plan.ts';
+import type { WorkloadPlan } from '../../plan/workloads.ts';
+import type { SystemUnderTest } from '../../plan/system.ts';
+import type { RunRules } from '../../plan/rules.ts';
+import type { FaultPlan } from '../../plan/faults/fault-plan.ts';
 
 /** A longer fault list is summarized, so that the plan fits on one screen. */
 const LISTED_FAULTS_MAX = 20;
@@ -23,52 +27,46 @@ const LISTED_FAULTS_MAX = 20;
 const NORMAL_CHECKER_LAG_NS = 3_000_000_000;
 
 /** A real run lists its faults later, when the start of the workload is known. */
-export function describePlan(
-  config: RunConfig,
-  { dryRun: isDryRun = false, budget = RUN_OPTIONS.budget.default }: Partial<RunFlags>,
-  diskForecast?: string,
-): string {
-  const { plan, thresholds, workloads } = config;
-  const isPending = readsSettingsAfterStart(config);
+export function describePlan(plan: RunPlan, diskForecast?: string): string {
+  const { system, faults, workloads } = plan;
+  const { dryRun: isDryRun = false, budget } = plan.inputs.flags;
+  const isPending = readsSettingsAfterStart(system);
   return [
-    `gong run  seed ${config.seed}`,
-    `  cluster   ${describeCluster(config)}`,
-    ...describeRoundTrips(config),
-    ...(isDryRun ? describeCommands(config) : []),
-    ...describeUpgradePath(config),
-    ...(workloads?.flatMap((one) => [
-      describeWorkload(one),
-      ...describeIsolation(one),
-      ...describeGuarantee(one),
-    ]) ?? [describeWorkload(config)]),
-    ...describeWrites(config, !isDryRun),
-    ...(isPending || workloads ? [] : describeIsolation(config)),
-    ...describeConvergenceWait(config),
-    ...(budget === RUN_OPTIONS.budget.default ? [] : [describeCheckerLimit(config)]),
-    ...[...listRunWarnings(config), config.workload.omission ?? []]
-      .flat()
-      .map((warning) => `  note      ${warning}`),
+    `gong run  seed ${plan.seed}`,
+    `  cluster   ${describeCluster(system)}`,
+    ...describeRoundTrips(system),
+    ...(isDryRun ? describeCommands(system) : []),
+    ...describeUpgradePath(faults),
+    ...workloads.flatMap((one) => [
+      describeWorkload(plan, one),
+      ...(isPending ? [] : describeCheck(system, one)),
+      ...describeConvergenceWait(one),
+    ]),
+    ...describeWrites(system, !isDryRun),
+    ...(budget === RUN_OPTIONS.budget.default ? [] : [describeCheckerLimit(plan.rules)]),
+    ...[
+      ...listRunWarnings(plan),
+      ...workloads.flatMap(({ workload }) => workload.omission ?? []),
+    ].map((warning) => `  note      ${warning}`),
     ...(diskForecast === undefined ? [] : [`  disk      ${diskForecast}`]),
     ...(isPending
       ? ["  guarantee depends on the servers' settings, which Gong reads after the start"]
-      : workloads
-        ? []
-        : describeGuarantee(config)),
-    ...(isDryRun || plan.length === 0 ? describeFaults(plan) : []),
-    ...(config.storageModel === 'ext4' ? [] : [`  storage   model ${config.storageModel}`]),
-    ...(isPending ? [] : describeAuditPlan(config)),
-    ...thresholds.map(({ text }) => `  threshold ${text}`),
+      : []),
+    ...(isDryRun || faults.planned.length === 0 ? describeFaults(faults.planned) : []),
+    ...(system.storageModel === 'ext4' ? [] : [`  storage   model ${system.storageModel}`]),
+    ...(isPending ? [] : describeAuditPlan(plan)),
+    ...workloads.flatMap(({ thresholds }) => thresholds).map(({ text }) => `  threshold ${text}`),
     '',
   ].join('\n');
 }
 
-function describeWorkload(config: RunConfig): string {
-  return `  workload  ${config.workload.name}, ${describePace(config)}, ${describeReadMode(config)}, ${formatDuration(config.durationNs)}`;
+function describeWorkload({ system, durationNs }: RunPlan, one: WorkloadPlan): string {
+  return `  workload  ${one.workload.name}, ${describePace(one)}, ${describeReadMode(system)}, ${formatDuration(durationNs)}`;
 }
 
 function describePace({
   load: { concurrency, ratePerSecond, polling, settings },
-}: RunConfig): string {
+}: WorkloadPlan): string {
   if (polling !== undefined)
     return `${polling.writesPerSecond} writes/s, ${settings?.['readRate']} reads/s on each node, ${concurrency} clients`;
   return ratePerSecond === undefined
@@ -77,25 +75,28 @@ function describePace({
 }
 
 /** Completes the plan of a run that has read the settings of its servers after their start. */
-export function describeServerSettings(config: RunConfig): string {
-  const pairs = Object.entries(config.serverSettings ?? {}).map((pair) => pair.join('='));
+export function describeServerSettings(plan: RunPlan): string {
+  const { system, workloads } = plan;
+  const pairs = Object.entries(system.serverSettings ?? {}).map((pair) => pair.join('='));
   const lines = [
     ...(pairs.length === 0 ? [] : [`  servers   ${pairs.join(', ')}`]),
-    ...describeIsolation(config),
-    ...describeGuarantee(config),
-    ...describeAuditPlan(config),
+    ...workloads.flatMap((one) => describeCheck(system, one)),
+    ...describeAuditPlan(plan),
   ];
   return lines.map((line) => `${line}\n`).join('');
 }
 
-function describeIsolation(config: RunConfig): readonly string[] {
-  const { isolation } = config;
-  return isolation === undefined
-    ? []
-    : [`  isolation checked at ${isolation}${formatTolerance(config)}`];
+function describeCheck({ readMode }: SystemUnderTest, one: WorkloadPlan): readonly string[] {
+  const [{ isolation }, promise] = [one, describeDocumentedAnomalies(one, readMode)];
+  return [
+    ...(isolation === undefined
+      ? []
+      : [`  isolation checked at ${isolation}${formatTolerance(one)}`]),
+    ...(promise === undefined ? [] : [`  guarantee ${promise}`]),
+  ];
 }
 
-function describeConvergenceWait({ model, limits }: RunConfig): readonly string[] {
+function describeConvergenceWait({ model, limits }: WorkloadPlan): readonly string[] {
   const { convergenceWaitNs: ns } = limits;
   return ns === undefined
     ? []
@@ -103,13 +104,8 @@ function describeConvergenceWait({ model, limits }: RunConfig): readonly string[
 }
 
 /** In a hunt or a nightly run, `--budget` is the length, so users expect the same of a run. */
-function describeCheckerLimit({ budget }: RunConfig): string {
+function describeCheckerLimit({ budget }: RunRules): string {
   return `  checker   --budget limits the checker to ${formatDuration(budget.timeNs)}; --duration sets the length of the run`;
-}
-
-function describeGuarantee(config: RunConfig): readonly string[] {
-  const promise = describeDocumentedAnomalies(config);
-  return promise === undefined ? [] : [`  guarantee ${promise}`];
 }
 
 /**
@@ -118,7 +114,7 @@ function describeGuarantee(config: RunConfig): readonly string[] {
  * @param argv - the command line without `gong`
  */
 export function formatPlantedBugWarning(
-  { defect, seed }: RunConfig,
+  { system: { defect }, seed }: RunPlan,
   argv: readonly string[],
 ): string {
   if (defect === undefined) return '';
@@ -135,7 +131,7 @@ export function formatPlantedBugWarning(
   ].join('\n');
 }
 
-function describeAuditPlan({ audit }: RunConfig): readonly string[] {
+function describeAuditPlan({ audit }: RunPlan): readonly string[] {
   if (audit === undefined) return [];
   const { isolation, restart, omitted } = audit;
   const steps = [
@@ -146,25 +142,25 @@ function describeAuditPlan({ audit }: RunConfig): readonly string[] {
   return [`  audit     ${steps.join('; ')}`];
 }
 
-function describeCommands({ clusterKind }: RunConfig): readonly string[] {
+function describeCommands({ clusterKind }: SystemUnderTest): readonly string[] {
   return (clusterKind.listCommands?.() ?? []).flatMap(([purpose, text]) =>
     text.split('\n').map((line, i) => `  ${(i === 0 ? purpose : '').padEnd(9)} ${line}`),
   );
 }
 
-function describeUpgradePath({ versions }: RunConfig): readonly string[] {
+function describeUpgradePath({ versions }: FaultPlan): readonly string[] {
   if (versions === undefined) return [];
   const { first, older, newer } = versions;
   return [`  versions  from ${first} to ${first === older ? newer : older}, one node at a time`];
 }
 
-function describeReadMode({ readMode, readFrom }: RunConfig): string {
+function describeReadMode({ readMode, readFrom }: SystemUnderTest): string {
   const from = { any: '', leader: ' from the leader', follower: ' from followers' }[readFrom];
   return `reads ${readMode}${from}`;
 }
 
-function describeCluster(config: RunConfig): string {
-  const { nodes, spares, target, clusterKind } = config;
+function describeCluster(system: SystemUnderTest): string {
+  const { nodes, spares, target, clusterKind } = system;
   const servers = (target.servers?.list ?? []).map(
     ({ role, target: name, nodes: { length } }) =>
       `${role} (${length === 1 ? name : plural(length, `${name} node`)})`,
@@ -173,7 +169,7 @@ function describeCluster(config: RunConfig): string {
   const beside = others
     .map((one, i) => `${i === others.length - 1 ? ' and' : ','} ${one}`)
     .join('');
-  return clusterKind.describe(`${plural(nodes, `${target.name} node`)}${beside}`, config);
+  return clusterKind.describe(`${plural(nodes, `${target.name} node`)}${beside}`, system);
 }
 
 /** Formats a line of the log. Its times are on the clock of the run, like those of the faults. */

@@ -28,7 +28,7 @@ import {
   sendNote,
   sendResult,
   sendStart,
-  withoutResults,
+  nestControl,
 } from '../control.ts';
 import type { Manifest } from '../../results/manifest.ts';
 
@@ -63,7 +63,7 @@ export async function repeatUntilFailure(
   let isOver = false;
   try {
     while (!isOver && runs.length < limit && !control.signal.aborted) {
-      const run = await performAndSummarize(repeated, withoutResults(control));
+      const run = await performAndSummarize(repeated, nestControl(control));
       runs.push(run);
       isOver = ['failed', 'aborted'].includes(classifyRunExit(run.exit));
       const excuse = hasExcusedViolations(run) ? ', with excused violations' : '';

@@ -7,7 +7,7 @@ import {
   describeProgress,
   formatSeconds,
 } from './text.ts';
-import { type ExperimentControl, sendProgress } from '../control.ts';
+import { type ExperimentControl, sendProgress, type EventText, sendNote } from '../control.ts';
 import type { HarnessStage } from '../../harness/run-options.ts';
 
 const PROGRESS_BAR_COLUMNS = 24;
@@ -25,6 +25,10 @@ const STAGE_LABELS: Readonly<Record<RunStage, string>> = {
 };
 
 export interface RunProgressDisplay {
+  /** Shows a part of the plan, or the status line. */
+  note(text: EventText): void;
+  /** False if the caller reports the result of the run. */
+  readonly showsSummary: boolean;
   progress(progress: RunProgress): void;
   stage(stage: RunStage): void;
   /** The interval between progress updates; undefined for the harness's default. */
@@ -33,9 +37,18 @@ export interface RunProgressDisplay {
 
 export type RunStage = HarnessStage | 'judge' | 'report';
 
+export const SILENT_VIEW: RunProgressDisplay = {
+  note: () => {},
+  showsSummary: false,
+  progress: () => {},
+  stage: () => {},
+};
+
 /** Returns the view of a run that is not part of a series. */
 export function makeRunView(control: ExperimentControl): RunProgressDisplay {
   return {
+    note: (text) => sendNote(control, text),
+    showsSummary: true,
     progressIntervalNs: control.isLive === true ? 1_000_000_000 : undefined,
     progress: (progress) =>
       sendProgress(control, progressLines(progress), describeProgress(progress)),

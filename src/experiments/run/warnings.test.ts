@@ -1,11 +1,14 @@
 import { expect, test } from 'vitest';
-import { readRunConfig, type RunFlags } from '../../plan/run-config.ts';
 import { listRunWarnings } from './warnings.ts';
 import { SAMPLE_PARSED_RUN_FLAGS } from '../../dev/testing/run-flags.ts';
+import type { RunFlags } from '../../lib/options/values.ts';
+import { planSoleWorkload } from '../../plan/run-plan.ts';
 
 test('a run with ordinary options produces no warnings', async () => {
   expect(
-    listRunWarnings(await readRunConfig({ ...SAMPLE_PARSED_RUN_FLAGS, nemesis: 'partition,kill' })),
+    listRunWarnings(
+      await planSoleWorkload({ ...SAMPLE_PARSED_RUN_FLAGS, nemesis: 'partition,kill' }),
+    ),
   ).toEqual([]);
 });
 
@@ -23,14 +26,14 @@ test.each<[RegExp, Partial<RunFlags>]>([
   [/^bank is checked as a whole/, { workload: 'bank', isolation: 'serializable', duration: '1h' }],
   [/leader/, { set: ['raft.electionTimeout=150..300ms'] }],
 ])('the warning %s is produced for %j', async (warning, change) => {
-  const config = await readRunConfig({ ...SAMPLE_PARSED_RUN_FLAGS, ...change });
+  const config = await planSoleWorkload({ ...SAMPLE_PARSED_RUN_FLAGS, ...change });
   expect(listRunWarnings(config)).toEqual([expect.stringMatching(warning)]);
 });
 
 test.each(['register', 'set', 'list-append', 'bank'])(
   '%s can run for a night',
   async (workload) => {
-    const config = await readRunConfig({ ...SAMPLE_PARSED_RUN_FLAGS, workload, duration: '8h' });
+    const config = await planSoleWorkload({ ...SAMPLE_PARSED_RUN_FLAGS, workload, duration: '8h' });
     expect(listRunWarnings(config)).toEqual([]);
   },
 );

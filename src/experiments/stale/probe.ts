@@ -19,7 +19,7 @@ import {
   type ExperimentControl,
   type ExperimentResult,
   sendResult,
-  withoutResults,
+  nestControl,
   wrapped,
 } from '../control.ts';
 import { decideOutcome } from '../outcome/outcome.ts';
@@ -36,6 +36,7 @@ import {
 } from './publish.ts';
 import { formatErrorSummary } from '../../analysis/statistics/operation-counts.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
+import { makeRunView } from '../run/view.ts';
 
 /**
  * Runs the workload `visibility`, and reports how long after a write each node may be read.
@@ -54,8 +55,11 @@ export async function runProbe(
     allowDocumented: true,
   };
   const run = await perform(
-    { options, hooks: { isQuiet: true, keepsReads: true } },
-    withoutResults(control),
+    {
+      options,
+      hooks: { view: { ...makeRunView(control), showsSummary: false }, keepsReads: true },
+    },
+    nestControl(control),
   );
   const { exit, directory, reads } = run;
   if (directory === undefined) {

@@ -14,7 +14,6 @@ import { summarizeRun } from '../outcome/summarize-run.ts';
 import { type RunOutcome, decideOutcome, listInterruptFailures } from '../outcome/outcome.ts';
 import { outcomeLines, outcomeText } from '../outcome/render.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
-import { randomSeed, readRunConfig, type RunFlags } from '../../plan/run-config.ts';
 import { type PerformRunFunction, performRun, resolveRunFlags } from '../run/run.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
 import { saveStaleReport } from './save.ts';
@@ -28,14 +27,18 @@ import {
   sendResult,
   sendStart,
   wrapped,
-  withoutResults,
+  nestControl,
 } from '../control.ts';
 import {
   type GivenOptions,
   listOptionsIn,
   pickOptions,
   omitOptions,
+  type RunFlags,
 } from '../../lib/options/values.ts';
+import { randomSeed } from '../../plan/inputs.ts';
+import { planSoleWorkload } from '../../plan/run-plan.ts';
+import { makeRunView } from '../run/view.ts';
 
 interface ReadModesFlags extends Omit<RunFlags, 'values' | 'readMode'> {
   readonly readModes: string;
@@ -99,9 +102,9 @@ export async function compareReadModes(
     const { exit, directory } = await perform(
       {
         options: { ...shared, readMode, seed },
-        hooks: { isQuiet: true },
+        hooks: { view: { ...makeRunView(control), showsSummary: false } },
       },
-      withoutResults(control),
+      nestControl(control),
     ).catch((error: unknown) => {
       // An error in a later run must not mask the violation of an earlier one.
       if (i === 0 || flags.dryRun === true) throw error;
@@ -172,7 +175,10 @@ async function selectReadModes(flags: ReadModesFlags): Promise<readonly string[]
     });
   }
   const { values: _values, ...options } = flags;
-  const { target, workload } = await readRunConfig(resolveRunFlags({ options }));
+  const {
+    system: { target },
+    workloads: [{ workload }],
+  } = await planSoleWorkload(resolveRunFlags({ options }));
   if (!isStalenessMeasurable(workload)) {
     throw usageError({
       code: 'GONG-E290',

@@ -10,7 +10,6 @@ import { measureHistoryFile } from './measure-history.ts';
 import { collectReadingNotes } from './reading-notes.ts';
 import { EXIT, worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import type { RunFlags } from '../../plan/run-config.ts';
 import {
   buildStalenessJson,
   formatStaleness,
@@ -27,10 +26,14 @@ import {
   type ExperimentResult,
   sendNote,
   sendResult,
-  withoutResults,
+  nestControl,
   wrapped,
 } from '../control.ts';
-import { type GivenOptions, listOptionsAffecting } from '../../lib/options/values.ts';
+import {
+  type GivenOptions,
+  listOptionsAffecting,
+  type RunFlags,
+} from '../../lib/options/values.ts';
 
 /** The parsed options of `gong stale`, including those inherited from `gong run`. */
 export interface StaleFlags extends HistoryReadFlags, Omit<RunFlags, 'values' | 'readMode'> {
@@ -100,7 +103,7 @@ async function reportWorkloadsStaleness(
   for (const { directory } of listWorkloadDirectories(file) ?? []) {
     const { manifest } = await locateHistory(directory, flags);
     if (manifest !== undefined && isStalenessMeasurable(manifest))
-      results.push(await reportFileStaleness([directory], flags, withoutResults(control)));
+      results.push(await reportFileStaleness([directory], flags, nestControl(control)));
     else sendNote(control, `${directory}: the staleness of this workload cannot be measured\n`);
   }
   if (results.length === 0) return undefined;

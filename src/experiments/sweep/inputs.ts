@@ -6,17 +6,17 @@ import { buildSampleRequest } from '../../clusters/launch-request.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import { isExecutable, resolveExecutablePath } from '../../targets/install/command.ts';
 import { gongRevision } from '../run/revision.ts';
-import type { RunConfig } from '../../plan/run-config.ts';
 import { locateProgram } from '../run/tested-program.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
 import { optionsToArgs } from '../../lib/options/command-line.ts';
 import { readYcsbProperties } from '../../plan/flags/ycsb-properties.ts';
+import type { RunPlan } from '../../plan/run-plan.ts';
 
 /** The SHA-256 of each input that sweep results depend on besides the command line, by name. */
 export type InputDigests = Readonly<Record<string, string>>;
 
 export interface RunConfigAndArgs {
-  readonly config: RunConfig;
+  readonly config: RunPlan;
   readonly options: GivenOptions;
 }
 
@@ -51,13 +51,15 @@ export async function digestInputs(runs: readonly RunConfigAndArgs[]): Promise<I
   const named = runs.map(findCommandLineFiles);
   const files = new Set(named.flatMap((each) => each.files));
   const inputs: Record<string, string> = {
-    settings: sha256Hex(JSON.stringify(runs.map(({ config }) => config.settings))),
+    settings: sha256Hex(JSON.stringify(runs.map(({ config }) => config.system.settings))),
   };
   if (named.some(({ hasProgram }) => !hasProgram))
     inputs[UNKNOWN_PROGRAM_INPUT_NAME] = sha256Hex(UNKNOWN_PROGRAM_INPUT_NAME);
   // Gong builds its images, and the node in them, from its own sources.
   if (
-    runs.some(({ config: { clusterKind: kind } }) => kind.startsNodes && !kind.runsLocalPrograms)
+    runs
+      .map(({ config }) => config.system.clusterKind)
+      .some((kind) => kind.startsNodes && !kind.runsLocalPrograms)
   ) {
     inputs['the revision of Gong'] = sha256Hex(String(await gongRevision()));
   }
@@ -96,11 +98,16 @@ function findCommandLineFiles({ config, options }: RunConfigAndArgs): {
   readonly hasProgram: boolean;
 } {
   const words = optionsToArgs(options);
-  const { startsNodes, runsLocalPrograms: isLocal, isUserConfigured = false } = config.clusterKind;
-  const isUserImage = isUserConfigured || (!isLocal && config.isUserTarget);
+  const {
+    startsNodes,
+    runsLocalPrograms: isLocal,
+    isUserConfigured = false,
+  } = config.system.clusterKind;
+  const isUserImage = isUserConfigured || (!isLocal && config.system.isUserTarget);
   const installed = locateProgram(config).path;
   // Launching other built-in targets prepares data directories, and `installed` is their program.
-  const samplesLaunch = isLocal && (config.isUserTarget || config.target.name === 'raft');
+  const samplesLaunch =
+    isLocal && (config.system.isUserTarget || config.system.target.name === 'raft');
   const launch = samplesLaunch ? buildSampleLaunchCommand(config) : undefined;
   const { command = '', args = [], cwd = '.' } = launch ?? {};
   const candidates = (texts: readonly string[], from: string): readonly string[] =>
@@ -129,7 +136,9 @@ function findCommandLineFiles({ config, options }: RunConfigAndArgs): {
 }
 
 /** Returns the launch command of a sample node, or undefined if the target throws. */
-function buildSampleLaunchCommand({ target, settings }: RunConfig): LaunchSpec | undefined {
+function buildSampleLaunchCommand({
+  system: { target, settings },
+}: RunPlan): LaunchSpec | undefined {
   const dataDir = mkdtempSync(path.join(tmpdir(), 'gong-'));
   try {
     return target.launch?.(

@@ -29,11 +29,11 @@ import {
   type SeriesCommandLine,
 } from '../compare/series.ts';
 import { optionsToArgs } from '../../lib/options/command-line.ts';
-import type { RunFlags } from '../../plan/run-config.ts';
 import { findMetricScope, type MetricScope, selectMetrics } from '../compare/select-metrics.ts';
 import { loadFlagsToArgs } from '../compare/bench-load.ts';
 import type { LoadFlags } from '../bench/load-flags.ts';
 import { parseShardFlag, type Shard } from '../../lib/shard.ts';
+import type { RunFlags } from '../../lib/options/values.ts';
 
 /** A sweep with more runs is probably a mistake, or should be sharded. */
 const SWEEP_RUNS_MAX = 1000;

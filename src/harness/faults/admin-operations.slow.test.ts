@@ -12,13 +12,13 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { parseClusterLog } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { createRunDir } from '../../results/run-dir.ts';
-import type { RunOptions, UncheckedRunResult } from '../run-options.ts';
-import { executeRun } from '../run.ts';
+import type { UncheckedRunResult } from '../run-options.ts';
 import { runOnFakeStore } from '../testing/fake-run.ts';
 import { loadScheduleAsFaultPlan } from './schedule.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
 import { IDLE_RUN_HOOKS } from '../testing/idle-hooks.ts';
+import { type SoleWorkloadOptions, executeSoleWorkload } from '../testing/sole-workload.ts';
 
 let results: string;
 let paths: RunPaths;
@@ -49,14 +49,14 @@ interface RunWithStore extends UncheckedRunResult {
 /** Runs a plan on five members and two spare nodes. */
 async function runPlan(
   plan: readonly PlannedFault[],
-  change: Partial<RunOptions> & { readonly break?: (store: FakeStore) => void } = {},
+  change: Partial<SoleWorkloadOptions> & { readonly break?: (store: FakeStore) => void } = {},
 ): Promise<RunWithStore> {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5, 2);
   store.latencyNs = SECOND / 40;
   change.break?.(store);
   const result = await clock.drive(
-    executeRun({
+    executeSoleWorkload({
       ...IDLE_RUN_HOOKS,
       seed: '7',
       target: store.createFakeTarget(),

@@ -4,11 +4,15 @@ import type { Client } from '../../contracts/client.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { SECOND } from '../../lib/duration.ts';
-import type { RunOptions } from '../run-options.ts';
 import { type FakeRunResult, planFault, runOnFakeStore } from '../testing/fake-run.ts';
+import type { SoleWorkloadOptions } from '../testing/sole-workload.ts';
 
 /** The fake store has registers, so an add is a write. No check of the history follows. */
-function runSet(plan: readonly PlannedFault[], ratePerSecond = 50, more: Partial<RunOptions> = {}) {
+function runSet(
+  plan: readonly PlannedFault[],
+  ratePerSecond = 50,
+  more: Partial<SoleWorkloadOptions> = {},
+) {
   return runOnFakeStore(plan, (store) => {
     const target = store.createFakeTarget();
     const connect = (...args: Parameters<typeof target.connect>): Client => {

@@ -60,7 +60,7 @@ export interface NemesisRunnerOptions extends InjectionDependencies {
   readonly ending?: LoadEnding | undefined;
   /** Resolves when the store has recovered from the earlier rounds, or has evidently stalled. */
   readonly beforeRound?: ((signal: AbortSignal) => Promise<void>) | undefined;
-  /** `RunOptions` documents these two callbacks. */
+  /** `HarnessOptions` documents these two callbacks. */
   readonly onSkip?: ((text: string) => void) | undefined;
   readonly onPreventedOverlap?: ((text: string) => void) | undefined;
   /** See `Target.survivesPowerFailure`. */

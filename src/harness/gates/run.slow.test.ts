@@ -13,11 +13,10 @@ import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { createRunDir } from '../../results/run-dir.ts';
-import type { RunOptions } from '../run-options.ts';
-import { executeRun } from '../run.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
 import { IDLE_RUN_HOOKS } from '../testing/idle-hooks.ts';
+import { type SoleWorkloadOptions, executeSoleWorkload } from '../testing/sole-workload.ts';
 
 let results: string;
 let paths: RunPaths;
@@ -38,7 +37,7 @@ interface Planted {
   readonly faults?: readonly PlannedFault[];
   readonly nemesis?: Nemesis;
   readonly override?: ResponseOverride;
-  readonly options?: Partial<RunOptions>;
+  readonly options?: Partial<SoleWorkloadOptions>;
 }
 
 const load = { concurrency: 10, keyOps: 200, values: undefined, ratePerSecond: undefined };
@@ -63,7 +62,7 @@ async function listFailedGates({
     },
   });
   const { gateFailures } = await clock.drive(
-    executeRun({
+    executeSoleWorkload({
       ...IDLE_RUN_HOOKS,
       seed: '7',
       target: {

@@ -12,7 +12,7 @@ import { rejectedOptionError } from './rejected-option.ts';
 export interface FailedStart extends InspectedCluster {
   readonly paths: RunPaths;
   readonly settings: Readonly<Record<string, string>>;
-  /** See `RunOptions.checksSetup`. */
+  /** See `HarnessOptions.checksSetup`. */
   readonly checksSetup: boolean;
 }
 

@@ -11,10 +11,10 @@ import type { PlannedFault } from '../../contracts/nemesis.ts';
 import type { Target } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { createRunDir } from '../../results/run-dir.ts';
-import { executeRun } from '../run.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
 import { IDLE_RUN_HOOKS } from '../testing/idle-hooks.ts';
+import { executeSoleWorkload } from '../testing/sole-workload.ts';
 
 const [CLIENT_PORT, PEER_PORT] = [7001, 7101];
 const PARTITION = { kind: 'partition', shape: 'one', atNs: SECOND, durationNs: SECOND, seed: '1' };
@@ -52,7 +52,7 @@ async function run({ target, ports = [CLIENT_PORT, PEER_PORT], traffic, plan = [
     },
     readSockets: async () => ({ clientPort: CLIENT_PORT, peerPort: PEER_PORT, listening }),
   };
-  const running = executeRun({
+  const running = executeSoleWorkload({
     ...IDLE_RUN_HOOKS,
     seed: '1',
     target: { ...working, ...target?.(working, seconds, store) },

@@ -11,11 +11,13 @@ import type { ClusterFinding } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { isReservedClient } from '../../results/reserved-clients.ts';
 import { createRunDir } from '../../results/run-dir.ts';
-import type { RunOptions, UncheckedRunResult } from '../run-options.ts';
-import { executeRun } from '../run.ts';
+import type { UncheckedRunResult, SessionOptions } from '../run-options.ts';
 import { FakeStore } from './fake-store.ts';
 import { IDLE_RUN_HOOKS } from './idle-hooks.ts';
 import { SimulatedClock } from './simulated-clock.ts';
+import type { SoleWorkloadOptions } from './sole-workload.ts';
+import { executeRun } from '../run.ts';
+import { defined } from '../../lib/assert.ts';
 
 type HistoryLine = HistoryEvent & {
   readonly process: number;
@@ -33,7 +35,7 @@ export interface FakeRunResult extends UncheckedRunResult {
   readonly reserved: readonly HistoryLine[];
 }
 
-type OptionsChange = (store: FakeStore, clock: SimulatedClock) => Partial<RunOptions>;
+type OptionsChange = (store: FakeStore, clock: SimulatedClock) => Partial<SessionOptions>;
 
 /** Plans a fault from its name, such as `kill:leader`, and its times in seconds. */
 export function planFault(
@@ -50,7 +52,9 @@ export function planFault(
 export async function executeOnFakeStore(
   plan: readonly PlannedFault[],
   change: OptionsChange,
-): Promise<Pick<FakeRunResult, 'store' | 'paths' | 'findings'> & { result: UncheckedRunResult }> {
+): Promise<
+  Pick<FakeRunResult, 'store' | 'paths' | 'findings'> & { results: readonly UncheckedRunResult[] }
+> {
   const project = new ScratchProject();
   onTestFinished(() => project[Symbol.dispose]());
   const location = { resultsDir: project.root, suite: 'run', seed: '7', startedAt: new Date() };
@@ -59,27 +63,26 @@ export async function executeOnFakeStore(
   const store = new FakeStore(clock, 5);
   store.latencyNs = 40 * MILLISECOND;
   const findings: ClusterFinding[] = [];
-  const result = await clock.drive(
-    executeRun({
-      ...IDLE_RUN_HOOKS,
-      seed: '7',
-      target: store.createFakeTarget(),
-      settings: {},
-      readMode: 'linearizable',
-      up: async () => store.cluster(),
-      workload: register,
-      load: { concurrency: 10, keyOps: 50, values: undefined, ratePerSecond: undefined },
-      nemeses,
-      plan,
-      durationNs: 10 * SECOND,
-      paths,
-      clock,
-      signal: new AbortController().signal,
-      onFinding: (finding) => void findings.push(finding),
-      ...change(store, clock),
-    }),
-  );
-  return { result, store, paths, findings };
+  const options: SoleWorkloadOptions = {
+    ...IDLE_RUN_HOOKS,
+    seed: '7',
+    target: store.createFakeTarget(),
+    settings: {},
+    readMode: 'linearizable',
+    up: async () => store.cluster(),
+    workload: register,
+    load: { concurrency: 10, keyOps: 50, values: undefined, ratePerSecond: undefined },
+    nemeses,
+    plan,
+    durationNs: 10 * SECOND,
+    paths,
+    clock,
+    signal: new AbortController().signal,
+    onFinding: (finding) => void findings.push(finding),
+    ...change(store, clock),
+  };
+  const results = await clock.drive(executeRun({ workloads: [options], ...options }));
+  return { results, store, paths, findings };
 }
 
 /** Like `executeOnFakeStore`, for one workload, whose history it also reads. */
@@ -87,7 +90,8 @@ export async function runOnFakeStore(
   plan: readonly PlannedFault[],
   change: OptionsChange = () => ({}),
 ): Promise<FakeRunResult> {
-  const { result, store, paths, findings } = await executeOnFakeStore(plan, change);
+  const { results, store, paths, findings } = await executeOnFakeStore(plan, change);
+  const result = defined(results[0], 'the workload has no result');
   const lines = readFileSync(paths.history, 'utf8').trimEnd().split('\n');
   const history = lines.map((line): HistoryLine => JSON.parse(line));
   const reserved = history.filter(({ process }) => isReservedClient(process));

@@ -1,10 +1,10 @@
-import type { RunOptions } from '../run-options.ts';
+import type { SoleWorkloadOptions } from './sole-workload.ts';
 
 const ignore = (): void => {};
 
 /** The hooks of a run for tests that do not observe them. */
 export const IDLE_RUN_HOOKS: Pick<
-  RunOptions,
+  SoleWorkloadOptions,
   'judge' | 'onFinding' | 'onNodeExit' | 'onProgress' | 'onStage'
 > = {
   judge: {

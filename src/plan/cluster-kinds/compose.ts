@@ -35,7 +35,7 @@ export function createComposeKind(stack: ArrangedStack): ClusterKind {
     requireTarget: () => {},
     describe: (nodes) => `${nodes} in a copy of the Compose stack: ${services.join(', ')}${rest}`,
     launch: (context) =>
-      launchContainers(context, { ...stack, startNsMax: context.config.target.startNsMax }),
+      launchContainers(context, { ...stack, startNsMax: context.plan.system.target.startNsMax }),
   };
 }
 

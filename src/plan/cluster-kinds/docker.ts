@@ -10,7 +10,7 @@ import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { recordContainerImages } from '../../results/manifest.ts';
-import type { ClusterKind, LaunchConfig, LaunchContext } from './kind.ts';
+import type { ClusterKind, LaunchedSystem, LaunchContext } from './kind.ts';
 import { LOCAL_CLUSTER_KIND } from './local.ts';
 import { FAULTS_OF_LINK_PROXIES, listFaultsAsUnsupported } from './storage-setup.ts';
 import { STROBE_SHAPE } from '../../../nemesis/clock.ts';
@@ -36,7 +36,7 @@ export const DOCKER_CLUSTER_KIND: ClusterKind = {
   ]),
   unsupportedFaultFix: 'pass --cluster local',
   // The launch reports an engine that does not work.
-  probeEngineLimits: (config, print) => probeEngineLimits(config, print).catch(() => []),
+  probeEngineLimits: (system, print) => probeEngineLimits(system, print).catch(() => []),
   startsNodes: true,
   runsLocalPrograms: false,
   isolatesRuns: true,
@@ -63,7 +63,7 @@ export const DOCKER_CLUSTER_KIND: ClusterKind = {
 let lacksOneWayCuts: Promise<boolean> | undefined;
 
 async function probeEngineLimits(
-  { checksSetup }: LaunchConfig,
+  { checksSetup }: LaunchedSystem,
   print: (text: string) => void,
 ): Promise<readonly (readonly [string, string])[]> {
   const probes = await import('../../clusters/docker/engine-limits.ts');
@@ -83,13 +83,16 @@ async function probeEngineLimits(
 
 /** @param stack - replaces the target's container */
 export async function launchContainers(
-  { config, uses, paths, signal, print, isSimultaneous }: LaunchContext,
+  { plan, uses, paths, signal, print }: LaunchContext,
   stack?: ComposeStack,
 ): Promise<Cluster> {
-  const { target, nodes, spares, settings, seed, basePort, maxDiskBytes, promise } = config;
+  const { purpose, seed, system, rules, faults, workloads } = plan;
+  const { target, nodes, spares, settings, basePort } = system;
   // The nodes' data is not worth archiving if the read mode allows violations, or if `--max-disk`
   // leaves no room at the end of the run.
-  const archivesData = maxDiskBytes === undefined && promise.consistency === 'linearizable';
+  const archivesData =
+    rules.maxDiskBytes === undefined &&
+    workloads.some(({ promise }) => promise.consistency === 'linearizable');
   // The Docker client is slow to load, and most runs do not need it.
   const { launchDockerCluster } = await import('../../clusters/docker/launch.ts');
   return launchDockerCluster({
@@ -100,11 +103,11 @@ export async function launchContainers(
     archiveDir: archivesData ? paths.archiveDir : undefined,
     settings,
     // The runs of a simultaneous pair have the same seed and the same process.
-    clusterId: createRunId(isSimultaneous ? `${randomBytes(3).toString('hex')}-${seed}` : seed),
+    clusterId: createRunId(purpose === 'pair' ? `${randomBytes(3).toString('hex')}-${seed}` : seed),
     uses,
     // A user's store may use any port and protocol, but only proxies can delay traffic.
     filtersPackets:
-      config.checksSetup && !config.plan.flatMap(lookUpEffects).includes('adds-latency'),
+      system.checksSetup && !faults.planned.flatMap(lookUpEffects).includes('adds-latency'),
     basePort,
     signal,
     onImages: (images) => recordContainerImages(paths.manifest, images),

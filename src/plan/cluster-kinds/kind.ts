@@ -9,6 +9,7 @@ import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import type { RoundTrips } from '../../contracts/round-trips.ts';
+import type { RunPurpose } from '../purpose.ts';
 
 /** The properties of a cluster kind that are known without the options of a run. */
 export interface ClusterKindSummary {
@@ -36,7 +37,7 @@ export interface ClusterKind extends ClusterKindSummary {
   readonly awaitedSettings?: Readonly<Record<string, string>> | undefined;
   /** True if all nodes have one address, so that each needs its own ports. */
   readonly sharesAddress?: boolean;
-  /** True if `launch` applies `LaunchConfig.roundTrips`. Other kinds refuse `--rtt`. */
+  /** True if `launch` applies `LaunchedSystem.roundTrips`. Other kinds refuse `--rtt`. */
   readonly hasRoundTrips?: boolean;
   /** True if runs in different processes cannot collide on a fixed port or path of the store. */
   readonly isolatesRuns?: boolean;
@@ -69,7 +70,7 @@ export interface ClusterKind extends ClusterKindSummary {
   probeUnsupportedFaults?(): readonly (readonly [string, string])[];
   /** Returns further additions, which only a container engine or the nodes can determine. */
   probeEngineLimits?(
-    config: LaunchConfig,
+    system: LaunchedSystem,
     print: (text: string) => void,
   ): Promise<readonly (readonly [string, string])[]>;
   /** By default, the nodes are n1, n2 and so on. */
@@ -81,35 +82,43 @@ export interface ClusterKind extends ClusterKindSummary {
   /** @throws UserError (`infrastructure`) if this machine lacks something that the kind needs */
   requireAvailable?(): Promise<void> | void;
   /** Describes the cluster in a plan. @param nodes - such as "3 etcd nodes" */
-  describe(nodes: string, config: LaunchConfig): string;
+  describe(nodes: string, system: LaunchedSystem): string;
   /** Returns what Gong would run on the user's machines, as pairs of purpose and command. */
   listCommands?(): readonly (readonly [string, string])[];
   /** Starts the nodes, or connects to them. */
   launch(context: LaunchContext): Promise<Cluster>;
 }
 
-/** The part of `RunConfig` that a cluster kind needs. */
-export interface LaunchConfig {
+/** The part of `SystemUnderTest` that a cluster kind needs. */
+export interface LaunchedSystem {
   readonly target: Target;
   readonly isUserTarget: boolean;
   readonly namedVersion?: string | undefined;
-  readonly versions?: UpgradeVersionPair | undefined;
-  readonly promise: ConsistencyPromise;
   readonly settings: Readonly<Record<string, string>>;
   readonly nodes: number;
   readonly spares: number;
   readonly basePort: number | undefined;
   readonly hasDirectLinks?: boolean;
-  readonly roundTrips?: RoundTrips | undefined;
-  readonly seed: string;
-  readonly plan: readonly PlannedFault[];
+  readonly roundTrips: RoundTrips | undefined;
   readonly storageModel: StorageModel;
   readonly checksSetup: boolean;
-  readonly maxDiskBytes: number | undefined;
+}
+
+/** The part of `RunPlan` that a cluster kind needs. */
+export interface LaunchPlan {
+  readonly purpose: RunPurpose;
+  readonly seed: string;
+  readonly system: LaunchedSystem;
+  readonly rules: { readonly maxDiskBytes: number | undefined };
+  readonly faults: {
+    readonly planned: readonly PlannedFault[];
+    readonly versions: UpgradeVersionPair | undefined;
+  };
+  readonly workloads: readonly { readonly promise: ConsistencyPromise }[];
 }
 
 export interface LaunchContext {
-  readonly config: LaunchConfig;
+  readonly plan: LaunchPlan;
   /** The nemeses of the plan and the audit. */
   readonly faults: readonly Nemesis[];
   /** The capabilities that those faults need. */
@@ -123,5 +132,4 @@ export interface LaunchContext {
   readonly print: (text: string) => void;
   /** Returns whether the background checker has found a violation. */
   readonly hasViolation: () => boolean;
-  readonly isSimultaneous?: boolean;
 }

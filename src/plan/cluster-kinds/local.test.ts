@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
-import { readRunConfig } from '../run-config.ts';
+import { planSoleWorkload } from '../run-plan.ts';
 
 const plan = (nemesis: string, cluster: string) =>
-  readRunConfig({ ...DEFAULT_RUN_FLAGS, target: 'cockroachdb', nemesis, cluster });
+  planSoleWorkload({ ...DEFAULT_RUN_FLAGS, target: 'cockroachdb', nemesis, cluster });
 
 test.for(['partition', 'partition:leader', 'slow', 'bandwidth', 'loss'])(
   'nodes that bypass the link proxies get the fault %s only in namespaces',
@@ -19,5 +19,5 @@ test.for([
   ['kill:leader', 'local'],
   ['partition:leader', 'netns'],
 ] as const)('such nodes get the fault %s with --cluster %s', async ([nemesis, cluster]) => {
-  expect((await plan(nemesis, cluster)).plan[0]).toMatchObject({ shape: 'leader' });
+  expect((await plan(nemesis, cluster)).faults.planned[0]).toMatchObject({ shape: 'leader' });
 });

@@ -61,19 +61,22 @@ export function adaptKindToTarget(kind: ClusterKind, target: Target): ClusterKin
     capabilities: kind.capabilities.difference(NETWORK_CAPABILITIES),
     unsupportedFaults: new Map(networkFaults.map((one) => [one.kind, why])),
     unsupportedFaultFix: 'pass --cluster netns',
-    describe: (nodes, config) => kind.describe(nodes, { ...config, hasDirectLinks: true }),
-    launch: (context) =>
-      kind.launch({ ...context, config: { ...context.config, hasDirectLinks: true } }),
+    describe: (nodes, system) => kind.describe(nodes, { ...system, hasDirectLinks: true }),
+    launch({ plan, ...context }) {
+      const system = { ...plan.system, hasDirectLinks: true };
+      return kind.launch({ ...context, plan: { ...plan, system } });
+    },
   };
 }
 
 /** Passes the target's commands to `launch`, and records the program that they run. */
 export async function launchProcesses(
-  { config, paths, dataDir, signal }: LaunchContext,
+  { plan, paths, dataDir, signal }: LaunchContext,
   usesFilter: FilterUse,
   launch: (options: LocalClusterOptions) => Promise<Cluster>,
 ): Promise<Cluster> {
-  const { target, isUserTarget, namedVersion: version, seed } = config;
+  const { system, faults, seed } = plan;
+  const { target, isUserTarget, namedVersion: version } = system;
   const directory = defined(dataDir, 'a local cluster has no data directory');
   const executables = new Set<string>();
   await using started = new AsyncDisposableStack();
@@ -88,20 +91,20 @@ export async function launchProcesses(
         return spec;
       },
     },
-    nodes: config.nodes,
-    spares: config.spares,
+    nodes: system.nodes,
+    spares: system.spares,
     servers: target.servers,
     dataDir: directory,
     logDir: paths.logsDir,
-    settings: config.settings,
-    versions: config.versions,
-    hasDirectLinks: config.hasDirectLinks,
-    roundTrips: config.roundTrips,
+    settings: system.settings,
+    versions: faults.versions,
+    hasDirectLinks: system.hasDirectLinks,
+    roundTrips: system.roundTrips,
     clusterId: `gong-${seed}-${path.basename(directory).slice(-6).toLowerCase()}`,
-    basePort: config.basePort,
+    basePort: system.basePort,
     removeOnExit: [directory],
-    storage: planStorageSetup(config, usesFilter),
-    tracesClocks: hasPlannedFault(config.plan, isClockFault),
+    storage: planStorageSetup(plan, usesFilter),
+    tracesClocks: hasPlannedFault(faults.planned, isClockFault),
     signal,
   };
   const cluster = started.use(await launch(options));

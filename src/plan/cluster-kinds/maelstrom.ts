@@ -54,16 +54,16 @@ export function createMaelstromKind(options: MaelstromOptions): ClusterKind {
 }
 
 async function launchNodes(
-  { config, paths, clock, print, hasViolation, dataDir: directory }: LaunchContext,
+  { plan, paths, clock, print, hasViolation, dataDir: directory }: LaunchContext,
   { spec, nodes, topology, latency, printsStderr }: MaelstromOptions,
 ): Promise<Cluster> {
-  const { seed } = config;
+  const { seed } = plan;
   const dataDir = defined(directory, 'a local cluster has no data directory');
   await using owned = new AsyncDisposableStack();
   const log = owned.use(new MessageLog(paths.messages, hasViolation));
   for (const node of printsStderr ? nodes : [])
     owned.use(followLog(nodeLogPath(paths, node), (line) => print(`${node}: ${line}\n`)));
-  const storage = planStorageSetup(config, isStorageFault);
+  const storage = planStorageSetup(plan, isStorageFault);
   const options = {
     nodes,
     spec,
@@ -74,7 +74,7 @@ async function launchNodes(
     seed,
     clock,
     storage,
-    tracesClocks: hasPlannedFault(config.plan, isClockFault),
+    tracesClocks: hasPlannedFault(plan.faults.planned, isClockFault),
   };
   const cluster = owned.use(
     await launchMessageCluster({ ...options, onMessage: (one) => log.append(one) }),

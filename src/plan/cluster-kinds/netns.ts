@@ -63,6 +63,6 @@ export const NETNS_CLUSTER_KIND: ClusterKind = {
   describe: (nodes) => `${nodes}, one network namespace each`,
   launch: (context) =>
     launchProcesses(context, usesFilter, (options) =>
-      launchNetnsCluster(options, hasPlannedFault(context.config.plan, usesMemoryDisks)),
+      launchNetnsCluster(options, hasPlannedFault(context.plan.faults.planned, usesMemoryDisks)),
     ),
 };

@@ -38,7 +38,7 @@ export function createRemoteKind({ flag, way, peerAddresses }: RemoteSelection):
     flag,
     injectsOnlyNamedFaults: true,
     unsupportedFaultFix: 'let Gong start the nodes',
-    async probeEngineLimits(_config, print) {
+    async probeEngineLimits(_system, print) {
       const isLacking = await (lacksOneWayCuts ??= nodesLackOneWayCuts(way, print));
       return isLacking ? [[ONE_WAY_PARTITION, NO_ONE_WAY_CUTS_REASON]] : [];
     },
@@ -52,7 +52,7 @@ export function createRemoteKind({ flag, way, peerAddresses }: RemoteSelection):
       ['shape', 'tc qdisc add dev DEVICE root htb; tc filter add … match ip dst PEER'],
       ['heal', formatNetworkHeal('xtables-nft-multi')],
     ],
-    launch({ config, faults, paths, print }) {
+    launch({ plan, faults, paths, print }) {
       // A script needs nothing, but a custom fault may cut links and control processes.
       const injected = faults.filter(
         (one) => one.requires !== 'hooks' || one.absorbExit !== undefined,
@@ -62,7 +62,7 @@ export function createRemoteKind({ flag, way, peerAddresses }: RemoteSelection):
         ({ requires }) => requires === 'processes' || requires === 'hooks',
       );
       const options = { peerAddresses, meansByKind, usesProcesses, print, logDir: paths.logsDir };
-      const pauses = config.plan.filter(({ kind }) => meansByKind.get(kind) === 'pause');
+      const pauses = plan.faults.planned.filter(({ kind }) => meansByKind.get(kind) === 'pause');
       const pauseNsMax = Math.max(0, ...pauses.map(({ durationNs }) => durationNs));
       return attachRemoteCluster(way, { ...options, pauseNsMax, hasFaults: faults.length > 0 });
     },

@@ -5,7 +5,7 @@ import { listEffects } from '../../contracts/fault-effects.ts';
 import type { Nemesis, NemesisShape, PlannedFault } from '../../contracts/nemesis.ts';
 import { SITE_MOMENTS } from '../../contracts/storage.ts';
 import { makeRandom } from '../../lib/prng.ts';
-import type { LaunchConfig } from './kind.ts';
+import type { LaunchPlan } from './kind.ts';
 
 /** A crash in the first start follows up to this many file operations, and mostly few. */
 const FIRST_START_OPERATIONS_MAX = 100;
@@ -31,7 +31,7 @@ export function hasPlannedFault(plan: readonly PlannedFault[], isWanted: FilterU
 
 /** Returns undefined if no planned fault needs the filter, which slows the nodes down. */
 export function planStorageSetup(
-  { plan, storageModel }: LaunchConfig,
+  { faults: { planned: plan }, system: { storageModel } }: LaunchPlan,
   usesFilter: FilterUse,
 ): StorageSetup | undefined {
   if (!hasPlannedFault(plan, usesFilter)) return undefined;

@@ -3,7 +3,7 @@ import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
 import type { KnownViolationEntry } from '../../results/expectations.ts';
 import { planAudit } from './audit-plan.ts';
-import { readRunConfig } from '../run-config.ts';
+import { planSoleWorkload } from '../run-plan.ts';
 
 async function plan(members: string, named?: string, known: Partial<KnownViolationEntry>[] = []) {
   using project = new ScratchProject();
@@ -15,13 +15,12 @@ async function plan(members: string, named?: string, known: Partial<KnownViolati
       promises: () => ({ consistency: 'linearizable' }), ...{ ${members} },
     };`,
   );
-  const config = await readRunConfig({ ...DEFAULT_RUN_FLAGS, target });
+  const config = await planSoleWorkload({ ...DEFAULT_RUN_FLAGS, target });
   const entries = known.map((one) => ({ target: 'store', workload: 'rw-register', ...one }));
-  const { isolation, restart, omitted } = planAudit(
-    config,
-    named,
-    entries as KnownViolationEntry[],
-  );
+  const { isolation, restart, omitted } = planAudit(config, {
+    flags: { ...DEFAULT_RUN_FLAGS, ...(named !== undefined && { auditFaults: named }) },
+    known: entries as KnownViolationEntry[],
+  });
   const faults = [isolation, restart].map((one) => one && `${one.kind}:${one.shape}`);
   return { faults, mayOverlap: isolation?.mayOverlap, why: omitted.map(({ why }) => why).join() };
 }

@@ -3,12 +3,13 @@ import type { FaultEffect } from '../../contracts/fault-effects.ts';
 import type { AuditPlan } from '../../harness/audit.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { AuditOmission, AuditStep } from '../../results/audit.ts';
-import { coversWorkload, type KnownViolationEntry } from '../../results/expectations.ts';
-import { listDrawableFaults, type DrawableFault } from './drawable-faults.ts';
+import { coversWorkload } from '../../results/expectations.ts';
+import { listDrawableFaults, type DrawableFault, type FaultContext } from './drawable-faults.ts';
 import { documentedAnomalies } from '../documented-anomalies.ts';
 import type { SystemUnderTest } from '../system.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 import { isLeaderlessService } from '../../contracts/servers.ts';
+import type { PlanInputs } from '../inputs.ts';
 
 /** The ways to depose a leader, best first. A restart could repair a replica's diverged memory. */
 const ISOLATING_EFFECTS: readonly FaultEffect[] = ['cuts-links', 'may-pause-node', 'crashes-node'];
@@ -21,31 +22,28 @@ type ExcuseFinder = (fault: DrawableFault) => string | undefined;
  * Chooses the faults of an audit. A fault that activates an excuse would hide the violations of the
  * whole run, so the audit does not use it.
  *
- * @param named - the value of `--audit-faults`
- * @param known - the entries of `--expect`
- * @param nemesis - the value of `--nemesis`
- * @param sharing - all workloads of the run, whose excuses count alike
  * @throws UserError (`usage`) if a named fault is unknown or unsupported
  */
 export function planAudit(
-  system: SystemUnderTest,
-  named: string | undefined,
-  known: readonly KnownViolationEntry[],
-  nemesis = 'none',
-  sharing: readonly SystemUnderTest[] = [system],
+  plan: FaultContext,
+  { flags, known }: Pick<PlanInputs, 'flags' | 'known'>,
 ): AuditPlan {
-  const { target, nodes, clusterKind, promise, workload } = system;
-  const { hasWeakReads } = documentedAnomalies(promise, workload);
-  const weaknesses = sharing.flatMap(
+  const [{ system, workloads }, { auditFaults: named, nemesis }] = [plan, flags];
+  const { target, nodes, clusterKind } = system;
+  const weaknesses = workloads.flatMap(
     (one) => documentedAnomalies(one.promise, one.workload).weaknesses,
   );
-  const why =
-    workload.omission ?? (needsOf(workload).allowsLag && 'reads may lag after each of its faults');
+  const [why] = workloads.flatMap(
+    ({ workload }) =>
+      workload.omission ??
+      (needsOf(workload).allowsLag && 'reads may lag after each of its faults') ??
+      [],
+  );
   if (why !== undefined) {
     const omitted = (['change-leader', 'restart'] as const).map((step) => ({ step, why }));
-    return { isolation: undefined, restart: undefined, omitted, hasWeakReads };
+    return { isolation: undefined, restart: undefined, omitted };
   }
-  const names = sharing.map((one) => one.workload.name);
+  const names = workloads.map((one) => one.workload.name);
   const own = known.filter(
     (one) => one.target === target.name && names.some((name) => coversWorkload(one, name)),
   );
@@ -64,7 +62,7 @@ export function planAudit(
     );
   };
   const allowed = named ?? (clusterKind.injectsOnlyNamedFaults === true ? nemesis : undefined);
-  const usable = listDrawableFaults(system, allowed).filter(
+  const usable = listDrawableFaults(plan, allowed).filter(
     ({ requires }) => requires === 'links' || requires === 'processes',
   );
   const canIsolate = usable.some(({ effects }) =>
@@ -123,7 +121,6 @@ export function planAudit(
     },
     restart,
     omitted,
-    hasWeakReads,
   };
 }
 

@@ -10,6 +10,8 @@ import { UserError } from '../../lib/user-error.ts';
 import { DEFAULT_SURVIVED_FAULTS, type SystemUnderTest } from '../system.ts';
 import { dropUnsupportedShapes, adaptShapesToTarget, requireKnownRoles } from './usable-faults.ts';
 import type { Nemesis } from '../../contracts/nemesis.ts';
+import type { FaultPlan } from './fault-plan.ts';
+import type { WorkloadPlan } from '../workloads.ts';
 
 /** A shape that the target survives. */
 export interface DrawableFault extends Pick<Nemesis, 'kind' | 'requires' | 'effects'> {
@@ -27,10 +29,12 @@ export const isPartition = ({ effects }: DrawableFault): boolean => effects.incl
 /** A run with membership faults gets this many spare nodes by default. */
 const ASSUMED_SPARES = 2;
 
-type FaultSystem = Pick<
-  SystemUnderTest,
-  'target' | 'promise' | 'nemeses' | 'capabilities' | 'unsupportedFaults' | 'clusterKind' | 'nodes'
->;
+/** The parts of a plan that decide which faults a search may draw. */
+export interface FaultContext {
+  readonly system: SystemUnderTest;
+  readonly faults: Pick<FaultPlan, 'nemeses'>;
+  readonly workloads: readonly Pick<WorkloadPlan, 'promise' | 'workload'>[];
+}
 
 /**
  * Lists the shapes that a search may draw.
@@ -40,15 +44,16 @@ type FaultSystem = Pick<
  * @throws UserError (`usage`) if a named fault is unknown or unsupported
  */
 export function listDrawableFaults(
-  system: FaultSystem,
+  plan: FaultContext,
   named?: string,
   spares: number = ASSUMED_SPARES,
 ): readonly DrawableFault[] {
+  const { system } = plan;
   const { target, capabilities, nodes } = system;
   const select = (specs: string): readonly DrawableFault[] => {
     const usable = adaptShapesToTarget(
       target,
-      dropUnsupportedShapes(system, system.nemeses, specs),
+      dropUnsupportedShapes(system, plan.faults.nemeses, specs),
       specs,
     );
     return selectNemeses({
@@ -81,7 +86,7 @@ export function listDrawableFaults(
   }
   const { startsNodes, injectsOnlyNamedFaults } = system.clusterKind;
   if (!startsNodes || injectsOnlyNamedFaults === true) return [];
-  const survived = listSurvivedFaults(system);
+  const survived = listSurvivedFaults(plan);
   const declared = Object.keys(target.faults ?? {}).filter((kind) => !namesKind(survived, kind));
   return [...survived, ...declared].flatMap((spec) => {
     try {
@@ -94,7 +99,8 @@ export function listDrawableFaults(
 }
 
 /** Returns the entries of `survives`, and the faults that count as one of them or follow from one. */
-export function listSurvivedFaults(system: FaultSystem): readonly string[] {
+export function listSurvivedFaults(plan: FaultContext): readonly string[] {
+  const { system } = plan;
   const survives = widenToImpliedKinds(system.target.survives ?? DEFAULT_SURVIVED_FAULTS);
   // The implied faults concern files, which the instances of a service do not have.
   const candidates = system.target.servers === undefined ? [...nemeses.values()] : [];
@@ -110,7 +116,7 @@ export function listSurvivedFaults(system: FaultSystem): readonly string[] {
       )
       .map(({ shape }) => `${kind}:${shape}`);
   });
-  return [...new Set([...survives, ...implied, ...listMilderLinkFaults(system, survives)])];
+  return [...new Set([...survives, ...implied, ...listMilderLinkFaults(plan, survives)])];
 }
 
 /** See `NemesisShape.impliesKind`. */
@@ -122,21 +128,23 @@ function widenToImpliedKinds(survives: readonly string[]): readonly string[] {
 }
 
 /** A store that survives every partition also survives resets and delays. */
-function listMilderLinkFaults(system: FaultSystem, survives: readonly string[]): readonly string[] {
-  if (!survives.includes(partition.kind) || isWeakUnderPartitions(system)) return [];
+function listMilderLinkFaults(plan: FaultContext, survives: readonly string[]): readonly string[] {
+  if (!survives.includes(partition.kind) || isWeakUnderPartitions(plan)) return [];
   return [slow.kind, reset.kind].filter(
-    (kind) => !namesKind(survives, kind) && !system.unsupportedFaults.has(kind),
+    (kind) => !namesKind(survives, kind) && !plan.system.unsupportedFaults.has(kind),
   );
 }
 
 /** A reset or a delay could provoke such a weakness without its excuse. */
-function isWeakUnderPartitions({ promise }: FaultSystem): boolean {
+function isWeakUnderPartitions({ workloads }: FaultContext): boolean {
   const cuts = partition.shapes.map((one) => ({
     kind: partition.kind,
     shape: one.shape,
     effects: listEffects(partition, one),
   }));
-  return (promise.weaknesses ?? []).some(({ faults = [] }) => wasFaultInjected(faults, cuts));
+  return workloads
+    .flatMap(({ promise }) => promise.weaknesses ?? [])
+    .some(({ faults = [] }) => wasFaultInjected(faults, cuts));
 }
 
 function namesKind(specs: readonly string[], kind: string): boolean {
@@ -150,14 +158,14 @@ function namesKind(specs: readonly string[], kind: string): boolean {
  * @param named - the value of `--nemesis`
  */
 export function findDelayKind(
-  system: FaultSystem,
+  plan: FaultContext,
   drawable: readonly DrawableFault[],
   named: string | undefined,
 ): string | undefined {
   const kind = nemeses.values().find((one) => one.withDelay !== undefined)?.kind ?? '';
   if (drawable.some((one) => one.kind === kind && !one.isRestricted)) return kind;
-  if (named !== undefined || !drawable.some(isPartition) || isWeakUnderPartitions(system))
+  if (named !== undefined || !drawable.some(isPartition) || isWeakUnderPartitions(plan))
     return undefined;
-  const target = { ...system.target, survives: [kind], faults: undefined };
-  return listDrawableFaults({ ...system, target })[0]?.kind;
+  const target = { ...plan.system.target, survives: [kind], faults: undefined };
+  return listDrawableFaults({ ...plan, system: { ...plan.system, target } })[0]?.kind;
 }

@@ -201,7 +201,10 @@ function mapShapes(
 
 /** Returns a warning for each of these kinds of fault that no heal can undo in a running cluster. */
 export function warnOfIrreversibleFaults(
-  { clusterKind, nemeses }: Pick<SystemUnderTest, 'clusterKind' | 'nemeses'>,
+  {
+    clusterKind,
+    nemeses,
+  }: Pick<SystemUnderTest, 'clusterKind'> & { readonly nemeses: NemesesByKind },
   faults: readonly { readonly kind: string }[],
 ): readonly string[] {
   return [...new Set(clusterKind.startsNodes ? [] : faults.map(({ kind }) => kind))]

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { SAMPLE_PARSED_RUN_FLAGS } from '../../dev/testing/run-flags.ts';
 import { toReplayFile } from '../../experiments/hunt/trial.ts';
-import { readRunConfig } from '../run-config.ts';
+import { planFlat } from '../../dev/testing/flat-plan.ts';
 
 test.each([
   ['g-counter', true],
   ['counter', false],
 ])('a fault of a run of %s reaches the end of the load: %s', async (workload, isReached) => {
   const flags = { workload, readMode: 'stale', nemesis: 'partition,kill', duration: '23s' };
-  const { plan } = await readRunConfig({ ...SAMPLE_PARSED_RUN_FLAGS, ...flags });
+  const { planned: plan } = await planFlat({ ...SAMPLE_PARSED_RUN_FLAGS, ...flags });
   expect(plan.some(({ atNs, durationNs }) => atNs + durationNs === 23e9)).toBe(isReached);
 });
 

@@ -9,6 +9,7 @@ import { parseDurationFlag } from './flag-values.ts';
 import { findMaelstromWorkload } from './maelstrom-flags.ts';
 import type { SystemUnderTest } from '../system.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
+import type { Workload } from '../../contracts/workload.ts';
 
 type GeneratedFault = Pick<PlannedFault, 'kind' | 'shape' | 'atNs' | 'durationNs'>;
 
@@ -30,7 +31,7 @@ export function alignForConvergence<Fault extends GeneratedFault>(
  */
 export function readConvergenceLimits(
   { convergenceWait, bin }: RunFlags,
-  { workload, target, readMode }: SystemUnderTest,
+  { workload, target, readMode }: SystemUnderTest & { readonly workload: Workload },
   durationNs: number,
 ): Partial<RunTimeouts> {
   if (!needsOf(workload).allowsLag) {

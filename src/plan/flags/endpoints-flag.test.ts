@@ -9,8 +9,8 @@ import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
 import { parseEndpointUrl, readEndpointVariable, revealUrl } from '../../targets/endpoints/url.ts';
 import { readMysqlUrl } from '../../targets/mariadb/url.ts';
 import { readPostgresUrl } from '../../targets/postgres/url.ts';
-import { readRunConfig } from '../run-config.ts';
 import { collectEffectiveSettings } from '../../experiments/run/recorded-settings.ts';
+import { planFlat } from '../../dev/testing/flat-plan.ts';
 
 const NO_DEFAULTS = { user: undefined, database: undefined, requiresTls: false };
 const CA = encodeURIComponent(tlsFile('ca.pem'));
@@ -35,7 +35,7 @@ const toFlags = (target: string, endpoints: string, set: readonly string[] = [])
 });
 
 const explain = (flags: RunFlags): Promise<string> =>
-  readRunConfig(flags).then(() => 'accepted', formatErrorForTerminal);
+  planFlat(flags).then(() => 'accepted', formatErrorForTerminal);
 
 test.each([
   ['x://u:a%40b%2Fc%25@h:1/d%2Fb', { user: 'u', password: 'a@b/c%', port: 1, path: 'd/b' }],
@@ -161,7 +161,7 @@ test('one address may have two logins, but one URL is not two nodes', async () =
 test('the manifest has the address and the variable of each endpoint', async () => {
   setUrl('postgres://u:hunter2@h/db?sslmode=require');
   const flags = toFlags('postgres', 'env:A, postgres://other:1/');
-  const settings = collectEffectiveSettings(flags, await readRunConfig(flags));
+  const settings = collectEffectiveSettings(flags, await planFlat(flags));
   expect(settings).toMatchObject({
     endpoints: ['postgres://h:5432', 'postgres://other:1'],
     endpointVariables: ['A', null],
@@ -171,8 +171,8 @@ test('the manifest has the address and the variable of each endpoint', async () 
 
 test('a run names what has no effect, and records no default that the URL replaces', async () => {
   setUrl('postgres://u@h/db?application_name=shop');
-  const run = await readRunConfig(toFlags('postgres', 'env:A', ['postgres.user=other']));
-  expect(run.settingWarnings).toEqual([
+  const run = await planFlat(toFlags('postgres', 'env:A', ['postgres.user=other']));
+  expect(run.warnings).toEqual([
     expect.stringContaining('ignores application_name'),
     expect.stringContaining('precedence over --set postgres.user'),
     expect.stringContaining('allows a connection without TLS'),
@@ -189,7 +189,7 @@ test('a URL cannot weaken the setting tls', async () => {
 
 test('a target without logins gets the plain URL of a variable', async () => {
   setUrl('https://h:2379/');
-  expect((await readRunConfig(toFlags('etcd', 'env:A'))).endpoints).toEqual(['https://h:2379']);
+  expect((await planFlat(toFlags('etcd', 'env:A'))).endpoints).toEqual(['https://h:2379']);
 });
 
 test('the complete URL follows a node to its new port', () => {
@@ -211,7 +211,7 @@ test('a target file gets the complete URL, and its errors lose the password', as
       connect: (url) => ({ invoke() { throw new Error(url + ' denied hunter@2'); } }),
     };`,
   );
-  const { target, endpoints } = await readRunConfig(toFlags(file, 'env:A'));
+  const { target, endpoints } = await planFlat(toFlags(file, 'env:A'));
   expect(endpoints).toEqual(['mongodb://a:1#env:A']);
   expect(await target.probe(url, 60 * SECOND)).toMatchObject({ id: 'true' });
   const options = { readMode: 'default', model: 'cas-register', inSessions: false };

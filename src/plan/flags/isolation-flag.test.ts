@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { listAppend } from '../../../workloads/isolation.ts';
 import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { selectIsolationCheck, applyIsolationFlag } from './isolation-flag.ts';
-import { readRunConfig, type RunFlags } from '../run-config.ts';
-import { describeDocumentedAnomalies } from '../system.ts';
 import { findWorkloadMismatch } from '../../targets/workload-compatibility.ts';
-import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
+import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
+import { describeDocumentedAnomalies } from '../documented-anomalies.ts';
+import { planFlat } from '../../dev/testing/flat-plan.ts';
 
 const WITH_LEVELS = {
   ...makeRaftTarget(),
@@ -19,7 +19,7 @@ test.each<[Partial<RunFlags>, string | undefined]>([
   [{ workload: 'bank', isolation: 'serializable' }, 'serializable'],
   [{ workload: 'bank', defect: 'txn-g-single' }, 'snapshot-isolation'],
 ])('a run with %j is checked at the isolation level %s', async (flags, level) => {
-  expect((await readRunConfig({ ...DEFAULT_RUN_FLAGS, ...flags })).isolation).toBe(level);
+  expect((await planFlat({ ...DEFAULT_RUN_FLAGS, ...flags })).isolation).toBe(level);
 });
 
 test.each<[Partial<RunFlags>, string]>([
@@ -32,7 +32,9 @@ test.each<[Partial<RunFlags>, string]>([
   [{ defect: 'client-loses-writes', workload: 'long-fork' }, 'GONG-E505'],
   [{ defect: 'client-invents-values' }, 'GONG-E505'],
 ])('a run with %j is rejected with %s', async (flags, code) => {
-  await expect(readRunConfig({ ...DEFAULT_RUN_FLAGS, ...flags })).rejects.toMatchObject({ code });
+  await expect(planFlat({ ...DEFAULT_RUN_FLAGS, ...flags })).rejects.toMatchObject({
+    code,
+  });
 });
 
 test("--isolation changes the target's setting, and the run is checked at the level that the target promises", () => {
@@ -50,12 +52,12 @@ test("--isolation changes the target's setting, and the run is checked at the le
 });
 
 test('the txn workload notes when the target promises less than strict serializability', async () => {
-  const config = await readRunConfig({
+  const config = await planFlat({
     ...DEFAULT_RUN_FLAGS,
     workload: 'txn',
     defect: 'txn-g2-item',
   });
-  expect(describeDocumentedAnomalies(config)).toContain('only serializable');
+  expect(describeDocumentedAnomalies(config, config.readMode)).toContain('only serializable');
 });
 
 test('list-append is rejected for a target that supports txn but does not declare the list model', () => {

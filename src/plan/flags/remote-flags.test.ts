@@ -4,13 +4,13 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
 import { listDrawableFaults } from '../faults/drawable-faults.ts';
-import { readRunConfig } from '../run-config.ts';
 import { addReplayOptions } from '../replay-file.ts';
 import { describePlan } from '../../experiments/run/text.ts';
+import { planSoleWorkload } from '../run-plan.ts';
 
 const endpoints = 'http://10.0.0.1:2379,http://10.0.0.2:2379,http://10.0.0.3:2379';
 const read = (flags: Partial<RunFlags>) =>
-  readRunConfig({ ...DEFAULT_RUN_FLAGS, target: 'etcd', endpoints, ...flags });
+  planSoleWorkload({ ...DEFAULT_RUN_FLAGS, target: 'etcd', endpoints, ...flags });
 
 test.each([
   [{ ssh: 'a,b' }, '--ssh lists 2 nodes, but --endpoints lists 3'],
@@ -32,18 +32,23 @@ test.each([
 });
 
 test('with --pods, --kubeconfig names the cluster of the pods, for any target', async () => {
-  const config = await read({ pods: 'a,b,c/etcd', kubeconfig: 'my config', namespace: 'store' });
-  expect(describePlan(config, { dryRun: true })).toContain(
+  const config = await read({
+    pods: 'a,b,c/etcd',
+    kubeconfig: 'my config',
+    namespace: 'store',
+    dryRun: true,
+  });
+  expect(describePlan(config)).toContain(
     "kubectl '--kubeconfig=my config' --namespace=store delete pod c ",
   );
 });
 
 test('a dry run prints the commands, with the names as text', async () => {
-  const config = await read({ ssh: 'a,b,$(c)', sshUnit: "it's@{index}" });
-  const plan = describePlan(config, { dryRun: true });
+  const flags = { ssh: 'a,b,$(c)', sshUnit: "it's@{index}" };
+  const plan = describePlan(await read({ ...flags, dryRun: true }));
   expect(plan).toContain("-- '$(c)' ");
   expect(plan).toContain(String.raw`--job-mode=ignore-dependencies -- 'it'\''s@3' `);
-  expect(describePlan(config, { dryRun: false })).not.toContain('systemctl');
+  expect(describePlan(await read(flags))).not.toContain('systemctl');
 });
 
 test('hunts and audits inject only the named faults', async () => {

@@ -6,13 +6,14 @@ import { nodeId } from '../../contracts/names.ts';
 import { findRoundTripNs } from '../../contracts/round-trips.ts';
 import { DEFAULT_RUN_FLAGS, type GivenOptions } from '../../lib/options/values.ts';
 import { findCommonSettings } from '../../experiments/hunt/trial-settings.ts';
-import { readRunConfig, tuneForMeasurement } from '../run-config.ts';
 import { describePlan } from '../../experiments/run/text.ts';
+import { revisePlan } from '../run-plan.ts';
+import { planFlat } from '../../dev/testing/flat-plan.ts';
 
 const REGIONS = { regions: ['us', 'zürich'], rtt: { us: { zürich: '80ms', us: '2ms' } } };
 
 const configure = (options: GivenOptions) =>
-  readRunConfig({ ...DEFAULT_RUN_FLAGS, nodes: '3', ...options });
+  planFlat({ ...DEFAULT_RUN_FLAGS, nodes: '3', ...options });
 
 function saveFile(content: object): string {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-'));
@@ -25,7 +26,7 @@ function saveFile(content: object): string {
 test('a duration applies to every link, including those of spares', async () => {
   const config = await configure({ rtt: '40ms', spares: '1' });
   expect(config.roundTrips?.links.map((one) => one.roundTripNs)).toEqual(Array(12).fill(40e6));
-  expect(describePlan(config, { dryRun: true })).toContain('rtt       40 ms between all nodes');
+  expect(describePlan(config)).toContain('rtt       40 ms between all nodes');
 });
 
 test('nodes take the regions in turn unless the file places them', async () => {
@@ -76,19 +77,21 @@ test.each([
   { target: 'cockroachdb' },
   { endpoints: 'http://127.0.0.1:1,http://127.0.0.1:2' },
 ])('%j refuses every time but zero', async (options) => {
-  const read = (rtt: string) => readRunConfig({ ...DEFAULT_RUN_FLAGS, ...options, rtt });
+  const read = (rtt: string) => planFlat({ ...DEFAULT_RUN_FLAGS, ...options, rtt });
   await expect(read('40ms')).rejects.toMatchObject({ code: 'GONG-E986' });
   expect((await read('0ms')).roundTrips?.links ?? []).toEqual([]);
 });
 
 test('a measurement keeps the link proxies only with --rtt', async () => {
-  expect(tuneForMeasurement(await configure({})).hasDirectLinks).toBe(true);
-  expect(tuneForMeasurement(await configure({ rtt: '0ms' })).hasDirectLinks).toBe(false);
+  const measure = async (options: GivenOptions) =>
+    revisePlan(await configure(options), { purpose: 'benchmark' }).system;
+  expect((await measure({})).hasDirectLinks).toBe(true);
+  expect((await measure({ rtt: '0ms' })).hasDirectLinks).toBe(false);
 });
 
 test('timeouts of a few round trips cause warnings', async () => {
-  expect((await configure({ rtt: '10ms' })).settingWarnings).toEqual([]);
-  expect((await configure({ rtt: '1s' })).settingWarnings).toEqual([
+  expect((await configure({ rtt: '10ms' })).warnings).toEqual([]);
+  expect((await configure({ rtt: '1s' })).warnings).toEqual([
     expect.stringContaining('operation timeout'),
     expect.stringContaining('election timeout'),
   ]);
@@ -96,8 +99,8 @@ test('timeouts of a few round trips cause warnings', async () => {
 
 test('a rate that needs more clients causes a warning', async () => {
   const options = { rtt: '80ms', rate: '200/s' };
-  expect((await configure(options)).settingWarnings.join()).toContain('--concurrency 32');
-  expect((await configure({ ...options, concurrency: '32' })).settingWarnings).toEqual([]);
+  expect((await configure(options)).warnings.join()).toContain('--concurrency 32');
+  expect((await configure({ ...options, concurrency: '32' })).warnings).toEqual([]);
 });
 
 test('the final reads get more time', async () => {

@@ -13,9 +13,10 @@ import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { RunFlags } from '../../lib/options/values.ts';
 import { parseRoundTrip, readRegionsFile, type Regions, ROUND_TRIP_FORM } from './regions-file.ts';
-import type { SystemUnderTest } from '../system.ts';
+import type { LoadedSystem } from '../load-system.ts';
 import type { ClientLoadSettings } from '../../harness/controlled-load.ts';
 import { DEFAULT_RUN_TIMEOUTS, type RunTimeouts } from '../../harness/run-options.ts';
+import type { LaunchedSystem } from '../cluster-kinds/kind.ts';
 
 /** A forwarded request takes two round trips, and so does an election. A timeout needs a margin. */
 const TIMEOUT_ROUND_TRIPS_MIN = 4;
@@ -31,7 +32,7 @@ const FINAL_READ_ROUND_TRIPS = 200;
  */
 export function readRoundTrips(
   { rtt, bin }: RunFlags,
-  { clusterKind, target, nodes: members }: SystemUnderTest,
+  { clusterKind, target, nodes: members }: LoadedSystem & { readonly nodes: number },
   spares: number,
 ): RoundTrips | undefined {
   if (rtt === undefined) return undefined;
@@ -148,13 +149,12 @@ export function extendFinalReads(
 
 /** Returns a warning for each limit that the round trips may exhaust without any fault. */
 export function warnOfTightLimits(
-  roundTrips: RoundTrips | undefined,
-  { target, settings }: SystemUnderTest,
+  { target, settings, roundTrips }: Pick<LaunchedSystem, 'target' | 'settings' | 'roundTrips'>,
   {
     operationNs,
     concurrency,
     ratePerSecond = 0,
-  }: ClientLoadSettings & Pick<RunTimeouts, 'operationNs'>,
+  }: Pick<ClientLoadSettings, 'concurrency' | 'ratePerSecond'> & Pick<RunTimeouts, 'operationNs'>,
 ): readonly string[] {
   if (roundTrips === undefined) return [];
   const longestNs = findLongestRoundTripNs(roundTrips);

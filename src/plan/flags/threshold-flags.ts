@@ -9,14 +9,13 @@ import { usageError } from '../../lib/failure-message.ts';
  * Parses the `--threshold` options, and rejects those that this run could never satisfy.
  *
  * @throws UserError (`usage`): GONG-E171 for bad syntax, GONG-E172 for an unknown operation,
- *   GONG-E173 for a bad limit, GONG-E174 for a missing phase, GONG-E175 for unmeasurable staleness
+ *   GONG-E173 for a bad limit, GONG-E175 for unmeasurable staleness
  */
 export function parseThresholdFlags(
   texts: readonly string[],
   run: {
     readonly functions: readonly string[];
     readonly workload: string;
-    readonly hasFaults: boolean;
     /** Why read staleness cannot be measured; undefined if it can. */
     readonly whyNotMeasured?: string | undefined;
     readonly measuresConvergence?: boolean;
@@ -53,8 +52,15 @@ export function parseThresholdFlags(
         fix: 'remove the threshold',
       });
     }
+    return threshold;
+  });
+}
+
+/** For a run without faults. @throws UserError (`usage`, GONG-E174) */
+export function refuseFaultPhases(thresholds: readonly Threshold[]): void {
+  for (const { metric, text } of thresholds) {
     const phase = 'phase' in metric ? metric.phase : undefined;
-    if (!run.hasFaults && (phase === 'fault' || phase === 'recovery')) {
+    if (phase === 'fault' || phase === 'recovery') {
       throw usageError({
         code: 'GONG-E174',
         what: `--threshold '${text}' refers to the ${phase} phase, but the run has no faults`,
@@ -62,8 +68,7 @@ export function parseThresholdFlags(
         fix: 'inject faults with --nemesis, or remove the phase from the threshold',
       });
     }
-    return threshold;
-  });
+  }
 }
 
 export function invalidThresholdError(

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { readRunConfig, type RunFlags } from '../run-config.ts';
 import { collectEffectiveSettings } from '../../experiments/run/recorded-settings.ts';
-import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
+import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
+import { planFlat } from '../../dev/testing/flat-plan.ts';
 
 const UPGRADE = {
   ...DEFAULT_RUN_FLAGS,
@@ -18,7 +18,7 @@ test.each([
 ])(
   '--nemesis %s moves the nodes from the --from version to the --to version',
   async (nemesis, versions) => {
-    const config = await readRunConfig({ ...DEFAULT_RUN_FLAGS, nemesis, from: 'a', to: 'b' });
+    const config = await planFlat({ ...DEFAULT_RUN_FLAGS, nemesis, from: 'a', to: 'b' });
     expect(config.versions).toEqual(versions);
   },
 );
@@ -35,7 +35,7 @@ test.each<[Partial<RunFlags>, string]>([
   [{ target: 'consul' }, 'consul does not support'],
   [{ target: 'etcd@3.4' }, 'cannot be used with --target etcd@3.4'],
 ])('an upgrade with %j is rejected as a usage error', async (flags, message) => {
-  await expect(readRunConfig({ ...UPGRADE, ...flags })).rejects.toMatchObject({
+  await expect(planFlat({ ...UPGRADE, ...flags })).rejects.toMatchObject({
     kind: 'usage',
     message: expect.stringContaining(message),
   });
@@ -43,17 +43,17 @@ test.each<[Partial<RunFlags>, string]>([
 
 test('--target NAME@VERSION selects one version, which the manifest records', async () => {
   const flags = { ...DEFAULT_RUN_FLAGS, target: 'redis@8' };
-  const config = await readRunConfig(flags);
+  const config = await planFlat(flags);
   expect(config).toMatchObject({ target: { name: 'redis' }, namedVersion: '8.8' });
   expect(collectEffectiveSettings(flags, config)).toMatchObject({ version: '8.8' });
 });
 
 test('a release that Gong was never tested with gets a warning', async () => {
-  const read = (target: string) => readRunConfig({ ...DEFAULT_RUN_FLAGS, target });
-  expect((await read('postgres@16.2')).settingWarnings).toEqual([
+  const read = (target: string) => planFlat({ ...DEFAULT_RUN_FLAGS, target });
+  expect((await read('postgres@16.2')).warnings).toEqual([
     expect.stringContaining('has not been tested with postgres 16.2'),
   ]);
-  expect((await read('postgres@18')).settingWarnings).toEqual([]);
+  expect((await read('postgres@18')).warnings).toEqual([]);
 });
 
 test.each<[Partial<RunFlags>, string]>([
@@ -63,7 +63,7 @@ test.each<[Partial<RunFlags>, string]>([
   [{ target: 'postgres@18', cluster: 'docker' }, 'with --cluster docker'],
   [{ target: 'etcd@3.5', endpoints: 'http://127.0.0.1:1' }, 'with --endpoints'],
 ])('a named version with %j is rejected as a usage error', async (flags, why) => {
-  await expect(readRunConfig({ ...DEFAULT_RUN_FLAGS, ...flags })).rejects.toMatchObject({
+  await expect(planFlat({ ...DEFAULT_RUN_FLAGS, ...flags })).rejects.toMatchObject({
     code: 'GONG-E760',
     why: expect.stringContaining(why),
   });

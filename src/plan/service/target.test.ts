@@ -3,7 +3,7 @@ import { buildSampleRequest } from '../../clusters/launch-request.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { explainError } from '../../lib/failure-message.ts';
 import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
-import { readRunConfig } from '../run-config.ts';
+import { planFlat } from '../../dev/testing/flat-plan.ts';
 
 const USES = "{ db: { target: 'postgres' }, cache: { target: 'redis' } }";
 
@@ -17,7 +17,7 @@ async function configure(flags: Partial<RunFlags> = {}, uses = USES) {
       launch: ({ uses, nodes }) => ({ command: 'node', args: [JSON.stringify([uses, nodes.length])] }),
     };`,
   );
-  return await readRunConfig({ ...DEFAULT_RUN_FLAGS, target, dryRun: true, ...flags });
+  return await planFlat({ ...DEFAULT_RUN_FLAGS, target, dryRun: true, ...flags });
 }
 
 test('an instance receives the URL of each server, and sees only the instances', async () => {
@@ -48,7 +48,7 @@ test.each([
   'reset:response-from=clients',
   'kill:role=db',
 ])('%s can be planned', async (nemesis) => {
-  const { plan } = await configure({ nemesis });
+  const { planned: plan } = await configure({ nemesis });
   expect(new Set(plan.map(({ kind, shape }) => `${kind}:${shape}`))).toEqual(new Set([nemesis]));
 });
 

@@ -21,7 +21,6 @@ async function run(operation: Operation, ...plan: readonly PlannedFault[]) {
     const store = new FakeStore(clock, 3, 2);
     store.latencyNs = SECOND / 25;
     const target = { ...store.createFakeTarget(), faults: { move: operation(store, clock) } };
-    const found = { target, isUserTarget: true, uncaughtError: () => undefined };
     const open = async (node: NodeId) =>
       Object.assign(new AsyncDisposableStack(), {
         removeAll: async () => void erased.push(`${node} ${store.downNodes.includes(node)}`),
@@ -29,7 +28,7 @@ async function run(operation: Operation, ...plan: readonly PlannedFault[]) {
     return {
       target,
       up: async () => ({ ...store.cluster(), files: { open } }),
-      nemeses: loadDeclaredFaults(found, 30 * SECOND).nemeses,
+      nemeses: loadDeclaredFaults({ target, hookTimeoutNs: 30 * SECOND }).nemeses,
       onSkip: (text) => void notes.push(text),
       onPreventedOverlap: (text) => void notes.push(text),
       progressTimeoutNs: 4 * SECOND,

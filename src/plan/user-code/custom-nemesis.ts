@@ -17,12 +17,21 @@ import { UserCodeBoundary } from '../../targets/file/user-code.ts';
 import { isRecord } from '../../targets/responses.ts';
 import { CustomFault, type CustomFaultSource } from './custom-fault.ts';
 import { findDeclaredNameProblem } from '../documented-anomalies.ts';
-import type { FoundTarget } from '../find-target.ts';
+import type { LoadedSystem } from '../load-system.ts';
 
 const MEMBERS = ['inject', 'heal', 'evidence', 'effects'];
 
-interface LoadedNemeses extends Pick<FoundTarget, 'uncaughtError'> {
+export interface LoadedNemeses {
   readonly nemeses: ReadonlyMap<string, Nemesis>;
+  /** Returns an uncaught error of the code of a custom fault. */
+  readonly uncaughtError: () => Error | undefined;
+}
+
+export function joinNemeses(first: LoadedNemeses, second: LoadedNemeses): LoadedNemeses {
+  return {
+    nemeses: new Map([...first.nemeses, ...second.nemeses]),
+    uncaughtError: () => first.uncaughtError() ?? second.uncaughtError(),
+  };
 }
 
 /**
@@ -30,10 +39,11 @@ interface LoadedNemeses extends Pick<FoundTarget, 'uncaughtError'> {
  *
  * @throws UserError (`usage`): GONG-E940 for an invalid name, GONG-E941 for an invalid definition
  */
-export function loadDeclaredFaults(
-  { target, targetCode, uncaughtError }: FoundTarget,
-  timeoutNs: number,
-): LoadedNemeses {
+export function loadDeclaredFaults({
+  target,
+  targetCode,
+  hookTimeoutNs: timeoutNs,
+}: Pick<LoadedSystem, 'target' | 'targetCode' | 'hookTimeoutNs'>): LoadedNemeses {
   const code = targetCode ?? new UserCodeBoundary(target.name);
   const all = new Map(nemeses);
   for (const [name, definition] of Object.entries(target.faults ?? {})) {
@@ -57,20 +67,22 @@ export function loadDeclaredFaults(
     }
     all.set(name, toNemesis({ definition, code, timeoutNs, declaredAs: name }));
   }
-  return { nemeses: all, uncaughtError: () => uncaughtError() ?? code.uncaughtError };
+  return { nemeses: all, uncaughtError: () => code.uncaughtError };
 }
 
 /**
- * Adds the nemeses of the named files to the system. The kind of such a nemesis is its path.
+ * Loads the nemeses of the named files. The kind of such a nemesis is its path.
  *
  * @param specs - entries of `--nemesis`, or kinds of a schedule
  * @throws UserError (`usage`): the errors of `loadUserExport`, GONG-E782 for an invalid definition
  */
-export async function addCustomNemeses<
-  System extends LoadedNemeses & { readonly hookTimeoutNs: number },
->(system: System, specs: readonly string[], scope?: string): Promise<System> {
+export async function loadFaultFiles(
+  specs: readonly string[],
+  timeoutNs: number,
+  scope?: string,
+): Promise<LoadedNemeses> {
   const kinds = specs.map((spec) => spec.trim().split(':', 1)[0] ?? '');
-  const all = new Map(system.nemeses);
+  const all = new Map<string, Nemesis>();
   const codes: UserCodeBoundary[] = [];
   for (const file of new Set(kinds.filter(isModulePath))) {
     const { exported, code } = await loadUserExport(file, 'nemesis', scope);
@@ -84,12 +96,13 @@ export async function addCustomNemeses<
       });
     }
     const definition = exported as NemesisDefinition;
-    all.set(file, toNemesis({ definition, code, timeoutNs: system.hookTimeoutNs }));
+    all.set(file, toNemesis({ definition, code, timeoutNs }));
     codes.push(code);
   }
-  const uncaughtError = (): Error | undefined =>
-    system.uncaughtError() ?? codes.find((one) => one.uncaughtError)?.uncaughtError;
-  return { ...system, nemeses: all, uncaughtError };
+  return {
+    nemeses: all,
+    uncaughtError: () => codes.find((one) => one.uncaughtError)?.uncaughtError,
+  };
 }
 
 function findDefinitionProblem(exported: unknown): string | undefined {

@@ -2,10 +2,10 @@
 // npm run bench:density -- [go-raft|etcd…] [--seed N] [--baseline FILE]
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { randomSeed } from '../../../plan/run-config.ts';
 import { createTempDirectory, GONG_PROGRAM, ROOT } from '../../acceptance/gong.ts';
 import { buildGoRaftStore, GO_RAFT_TARGET } from '../../acceptance/own-stores.ts';
 import { runHunt } from './run-hunt.ts';
+import { randomSeed } from '../../../plan/inputs.ts';
 
 /** A hunt of etcd 3.4 would end at a published bug. */
 const TARGETS: Readonly<Record<string, string>> = { 'go-raft': GO_RAFT_TARGET, etcd: 'etcd@3.5' };

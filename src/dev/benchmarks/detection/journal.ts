@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import path from 'node:path';
-import { randomSeed } from '../../../plan/run-config.ts';
+import { randomSeed } from '../../../plan/inputs.ts';
 
 export interface HuntKey {
   readonly suite: string;

@@ -1,12 +1,11 @@
 import type { Client, Invocation } from '../../../contracts/client.ts';
 import type { NodeId } from '../../../contracts/names.ts';
-import type { ConnectOptions, TargetRequestBuilder } from '../../../contracts/target.ts';
+import type { ConnectOptions, TargetRequestBuilder, Target } from '../../../contracts/target.ts';
 import type { NextOperationRequest } from '../../../contracts/workload.ts';
 import { systemClock } from '../../../harness/system-clock.ts';
 import { defined } from '../../../lib/assert.ts';
 import { documentedAnomalies } from '../../../plan/documented-anomalies.ts';
 import { createQuotaGuard } from '../../guards/full-store.ts';
-import type { RunConfig } from '../../../plan/run-config.ts';
 import type { FullStoreSign, GuardedLoad, QuotaGuard } from '../../guards/quota-guard.ts';
 import { generateClientLoad } from './client-load.ts';
 import { type CheckedRequest, generateHttpLoad } from './http-load.ts';
@@ -28,6 +27,7 @@ import {
   type MeasurementListener,
 } from './by-function.ts';
 import { findValueBytesMax } from './values.ts';
+import type { RunPlan } from '../../../plan/run-plan.ts';
 
 /** The state that all loads of one worker share. It is plain data, for another process. */
 export interface GeneratorSetup {
@@ -84,7 +84,7 @@ export function toConnectOptions({ model, readMode }: BenchOperation): ConnectOp
  * in a burst and estimate the latencies afterwards.
  */
 export function findRequestBuilder(
-  { requests }: Pick<RunConfig['target'], 'requests'>,
+  { requests }: Pick<Target, 'requests'>,
   { operation, ratePerSecond }: Pick<LoadJob, 'operation' | 'ratePerSecond'>,
 ): TargetRequestBuilder | undefined {
   const { type } = operation;
@@ -94,8 +94,8 @@ export function findRequestBuilder(
 }
 
 /** Whether the read mode allows stale reads without any fault. */
-export function mayReadStale(run: RunConfig, { readMode, model }: BenchOperation): boolean {
-  const { target, settings, nodes, serverSettings, workload } = run;
+export function mayReadStale(run: RunPlan, { readMode, model }: BenchOperation): boolean {
+  const [{ target, settings, nodes, serverSettings }, [{ workload }]] = [run.system, run.workloads];
   const promise = target.promises({ readMode, model, settings, nodes, serverSettings });
   const weaknesses = (promise.weaknesses ?? []).filter(({ faults }) => faults === undefined);
   return documentedAnomalies({ ...promise, weaknesses }, workload).hasWeakReads;
@@ -103,7 +103,7 @@ export function mayReadStale(run: RunConfig, { readMode, model }: BenchOperation
 
 /** Generates load in the current process. */
 export class LoadGenerator implements LoadWorker {
-  readonly #run: RunConfig;
+  readonly #run: RunPlan;
   readonly #setup: GeneratorSetup;
   readonly #stream: OperationStream;
   readonly #verifier: ReadVerifier;
@@ -112,14 +112,14 @@ export class LoadGenerator implements LoadWorker {
   readonly #guard: QuotaGuard | undefined;
   #firstReading: Promise<void> | undefined;
 
-  constructor(run: RunConfig, setup: GeneratorSetup) {
+  constructor(run: RunPlan, setup: GeneratorSetup) {
     const { data, operations, index, unwrittenKeys } = setup;
     this.#run = run;
     this.#setup = setup;
     this.#stream = new OperationStream(data, operations, `${run.seed}/worker ${index}`);
     this.#verifier = new ReadVerifier(data, unwrittenKeys);
     this.#ycsb = new YcsbKeySpace(this.#stream, this.#verifier, setup);
-    this.#workloadLoad = new WorkloadLoad(run.workload, run.load, index);
+    this.#workloadLoad = new WorkloadLoad(run.workloads[0].workload, run.workloads[0].load, index);
     this.#guard = createQuotaGuard(run, { ...setup.sharing, valueBytes: findValueBytesMax(data) });
   }
 
@@ -130,18 +130,18 @@ export class LoadGenerator implements LoadWorker {
     await (this.#firstReading ??= reading);
     const options = toConnectOptions(operation);
     for (const [node, { length }] of Map.groupBy(nodes, (one) => one))
-      await this.#run.target.prepareClients?.(this.#urlOf(node), options, length);
+      await this.#run.system.target.prepareClients?.(this.#urlOf(node), options, length);
   }
 
   async run(job: LoadJob, planned: LoadTiming): Promise<JobResult> {
     const signals = [planned.signal, this.#guard?.signal].filter((one) => one !== undefined);
     const time = { ...planned, signal: AbortSignal.any(signals) };
     if (job.delayMs > 0) await sleepUnlessAborted(job.delayMs, time.signal);
-    const requests = findRequestBuilder(this.#run.target, job);
+    const requests = findRequestBuilder(this.#run.system.target, job);
     const { operation } = job;
     const seen = await measureByFunction(
       operation.type === 'workload'
-        ? this.#run.workload.functions
+        ? this.#run.workloads[0].workload.functions
         : listMeasuredFunctions(operation),
       (onMeasured) =>
         requests === undefined
@@ -192,7 +192,7 @@ export class LoadGenerator implements LoadWorker {
     { operation, nodes, ratePerSecond }: LoadJob,
     time: ObservedTiming,
   ): Promise<LoadResult> {
-    const { target } = this.#run;
+    const { target } = this.#run.system;
     const onError = (error: string): void => this.#guard?.noticeError(error);
     const pool = { clock: systemClock(), nodes, connections: nodes.length };
     const load = { ...time, ...pool, ratePerSecond, onError };

@@ -3,7 +3,6 @@ import { Worker } from 'node:worker_threads';
 import type { NodeId } from '../../../contracts/names.ts';
 import { assertNever, defined } from '../../../lib/assert.ts';
 import { recordUncaughtUserCodeError } from '../../../targets/file/user-code.ts';
-import { readRunConfig, type RunConfig } from '../../../plan/run-config.ts';
 import { LoadGenerator, toConnectOptions } from './generator.ts';
 import {
   type EncodedResult,
@@ -14,9 +13,10 @@ import {
   type LoadProcessMessage,
   type LoadRequest,
 } from './load-protocol.ts';
+import { planSoleWorkload, type RunPlan, findUncaughtError } from '../../../plan/run-plan.ts';
 
 const owned = new AsyncDisposableStack();
-let config: RunConfig | undefined;
+let config: RunPlan | undefined;
 let generator: LoadGenerator | undefined;
 let stopped = new AbortController();
 let go = Promise.withResolvers<void>();
@@ -39,8 +39,8 @@ function exitWithParent(): void {
 async function perform(request: LoadRequest): Promise<EncodedResult | undefined> {
   switch (request.type) {
     case 'open': {
-      const { flags, serverSettings, keyPrefix } = request.recipe;
-      config = await readRunConfig(flags, serverSettings, keyPrefix);
+      const { flags, ...others } = request.recipe;
+      config = await planSoleWorkload(flags, others);
       return undefined;
     }
     case 'setup': {
@@ -54,12 +54,20 @@ async function perform(request: LoadRequest): Promise<EncodedResult | undefined>
         [Symbol.asyncDispose]: async () => {},
       };
       const first = defined(setup.operations[0], 'there is no operation');
-      const context = { cluster, logDir, settings: run.settings, options: toConnectOptions(first) };
+      const context = {
+        cluster,
+        logDir,
+        settings: run.system.settings,
+        options: toConnectOptions(first),
+      };
       // The parent has written strings, unless each worker has the keys of its own workload.
       owned.use(
-        run.target.attach?.(first.type === 'workload' ? context : { ...context, priorValue: '' }),
+        run.system.target.attach?.(
+          first.type === 'workload' ? context : { ...context, priorValue: '' },
+        ),
       );
-      if (run.target.hasCustomClients === true || first.type === 'workload') exitWithParent();
+      if (run.system.target.hasCustomClients === true || first.type === 'workload')
+        exitWithParent();
       generator = new LoadGenerator(run, setup);
       return undefined;
     }
@@ -74,7 +82,7 @@ async function perform(request: LoadRequest): Promise<EncodedResult | undefined>
         begin: () => notifyParentAndWait('begin'),
         end: () => notifyParentAndWait('end'),
       });
-      const escaped = config?.uncaughtError();
+      const escaped = config && findUncaughtError(config);
       if (escaped !== undefined) throw escaped;
       return encodeResult(result);
     }
@@ -98,7 +106,9 @@ else exit();
 setInterval(() => send({ type: 'heartbeat' }), HEARTBEAT_INTERVAL_MS);
 
 function reportUncaughtError(error: unknown): void {
-  const known = recordUncaughtUserCodeError(error) ? config?.uncaughtError() : undefined;
+  const known = recordUncaughtUserCodeError(error)
+    ? config && findUncaughtError(config)
+    : undefined;
   send({ type: 'failed', error: encodeError(known ?? error) });
 }
 process.on('uncaughtException', reportUncaughtError);

@@ -1,12 +1,13 @@
 /** The messages between a `LoadProcess` and its child, which are structured clones. */
 import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
 import { UserError, type UserErrorOptions } from '../../../lib/user-error.ts';
-import type { RunConfig, RunFlags } from '../../../plan/run-config.ts';
 import type { GeneratorSetup, JobResult, LoadJob } from './generator.ts';
 import type { LoadTiming } from './load-timing.ts';
+import type { RunFlags } from '../../../lib/options/values.ts';
+import type { PlanRequest } from '../../../plan/inputs.ts';
 
 /** The input from which a child rebuilds the target of its parent. */
-export interface TargetRecipe extends Pick<RunConfig, 'keyPrefix' | 'serverSettings'> {
+export interface TargetRecipe extends PlanRequest {
   readonly flags: RunFlags;
 }
 

@@ -1,10 +1,10 @@
 import type { Invocation } from '../../../contracts/client.ts';
-import type { RunConfig } from '../../../plan/run-config.ts';
 import { performInvocations } from './client-load.ts';
 import { mayReadStale, toConnectOptions } from './generator.ts';
 import { OPERATION_TIMEOUT_NS } from './ledger.ts';
 import type { PrepareOptions } from './prepare.ts';
 import { ReadVerifier, type WrongReads } from './read-verifier.ts';
+import type { RunPlan } from '../../../plan/run-plan.ts';
 
 const READ_BACK_KEYS_MAX = 32;
 /** A store that is down would make every remaining read time out. */
@@ -22,7 +22,7 @@ export interface ReadBackResult {
  */
 export async function readBackKeys(
   { store, operations, stream, clock, signal, unmeasured }: PrepareOptions,
-  run: RunConfig,
+  run: RunPlan,
   unwrittenKeys: readonly string[],
   insertedKeys: readonly string[],
 ): Promise<ReadBackResult> {

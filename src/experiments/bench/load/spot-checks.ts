@@ -1,13 +1,13 @@
 /** Checks after the measurements for work that a store could omit without a wrong measured read. */
 import type { Json } from '../../../../checker/index.ts';
 import type { Invocation } from '../../../contracts/client.ts';
-import type { RunConfig } from '../../../plan/run-config.ts';
 import { mayReadStale, toConnectOptions } from './generator.ts';
 import { OPERATION_TIMEOUT_NS } from './ledger.ts';
 import { listMeasuredFunctions, type OperationStream } from './operations.ts';
 import type { PrepareOptions } from './prepare.ts';
 import type { WrongReads } from './read-verifier.ts';
 import { findValueBytesMax } from './values.ts';
+import type { RunPlan } from '../../../plan/run-plan.ts';
 
 const UPDATED_KEYS_MAX = 8;
 const SCAN_LENGTH_MAX = 100;
@@ -19,7 +19,7 @@ export type PerformOperation = (invocation: Invocation) => Promise<Json | undefi
 /** Needs a load phase without errors. A read mode that allows stale reads proves nothing. */
 export async function runSpotChecks(
   prepared: PrepareOptions,
-  run: RunConfig,
+  run: RunPlan,
 ): Promise<WrongReads | undefined> {
   const { store, operations, stream, clock, signal, unmeasured, guard } = prepared;
   const checks = [

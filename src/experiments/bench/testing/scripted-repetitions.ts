@@ -34,7 +34,7 @@ export const REPETITION_EXITS: Readonly<Record<string, number>> = {
 /** Returns a substitute for the repetitions of a benchmark. Those after the last script pass. */
 export function scriptRepetitions(scripts: readonly string[]): ExecuteRepetition {
   const left = [...scripts];
-  return async ({ paths, config }, measured) => {
+  return async ({ paths, plan }, measured) => {
     const script = left.shift() ?? 'pass';
     using sample = await createSampleRunDirectory({ isStale: script === 'violation' });
     cpSync(sample.paths.history, paths.history);
@@ -43,8 +43,8 @@ export function scriptRepetitions(scripts: readonly string[]): ExecuteRepetition
     if (script === 'interrupted') process.listeners('SIGINT').at(-1)?.('SIGINT');
     const errors =
       script === 'infrastructure' ? [makeFileWriteError('log', new Error('full'))] : [];
-    return {
-      config,
+    const recorded = {
+      plan,
       checker: { verdict: async () => defined(verdict, 'the sample has no verdict') },
       [Symbol.asyncDispose]: async () => {},
       exits: [],
@@ -52,6 +52,7 @@ export function scriptRepetitions(scripts: readonly string[]): ExecuteRepetition
       errors,
       notes: [],
     };
+    return { plan, workloads: [recorded] };
   };
 }
 

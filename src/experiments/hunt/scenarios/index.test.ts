@@ -3,7 +3,7 @@ import { makeRaftTarget } from '../../../targets/raft/index.ts';
 import { listScenarios, orderScenarios } from './index.ts';
 
 const listNames = (retainedWrites: number) =>
-  orderScenarios(listScenarios({ target: makeRaftTarget() }), {
+  orderScenarios(listScenarios({ system: { target: makeRaftTarget() } }), {
     retainedWrites,
     hasLeader: true,
   }).map(({ name }) => name);

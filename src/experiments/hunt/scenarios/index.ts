@@ -56,13 +56,15 @@ export const HUNT_SCENARIOS: readonly HuntScenario[] = [
 
 /** Returns the scenarios that suit a target. */
 export function listScenarios({
-  target,
-  promise,
+  system: { target },
+  workloads = [],
 }: {
-  readonly target: Target;
-  readonly promise?: ConsistencyPromise;
+  readonly system: { readonly target: Target };
+  readonly workloads?: readonly { readonly promise: ConsistencyPromise }[];
 }): readonly HuntScenario[] {
-  const hasSteadyLeases = promise?.leases !== undefined && promise.leases.followWallClock !== true;
+  const hasSteadyLeases = workloads.some(
+    ({ promise: { leases } }) => leases !== undefined && leases.followWallClock !== true,
+  );
   return [...listForArchitecture(target), ...(hasSteadyLeases ? [leaseSteps] : [])];
 }
 

@@ -1,27 +1,21 @@
 import { expect, test } from 'vitest';
 import { ScratchProject } from '../dev/testing/scratch-project.ts';
-import { defined } from '../lib/assert.ts';
-import { DEFAULT_RUN_FLAGS } from '../lib/options/values.ts';
-import type { KnownViolationsFile } from './expectations.ts';
-import { canShareRun, combineWorkloads, readWorkloadList } from './mixed-config.ts';
-import { readRunConfig, type RunFlags } from './run-config.ts';
+import { DEFAULT_RUN_FLAGS, type RunFlags } from '../lib/options/values.ts';
+import { planSoleWorkload, planRun, stopsOnViolation } from './run-plan.ts';
+import { canShareRun } from './shared-run.ts';
 
-async function read(given: Partial<RunFlags>, expected?: KnownViolationsFile) {
-  const flags = { ...DEFAULT_RUN_FLAGS, workload: 'register,txn,set', ...given };
-  const list = await readWorkloadList(flags);
-  const config = await combineWorkloads(defined(list[0], 'empty').config, list, flags, expected);
-  return { ...config, workloads: config.workloads ?? [] };
-}
+const read = (given: Partial<RunFlags>) =>
+  planRun({ ...DEFAULT_RUN_FLAGS, workload: 'register,txn,set', ...given });
 
-test('the workloads share the clients and the rate, one seed and one target', async () => {
-  const { workloads, target, seed } = await read({ rate: '300/s' });
+test('the workloads share the clients and the rate, but no key', async () => {
+  const { workloads } = await read({ rate: '300/s' });
   const loads = workloads.map(({ load }) => [load.concurrency, load.ratePerSecond]);
   expect(loads).toEqual([
     [4, 100],
     [3, 100],
     [3, 100],
   ]);
-  expect(workloads.every((one) => one.target === target && one.seed === seed)).toBe(true);
+  expect(workloads.map((one) => one.ownKeyPrefix)).toEqual(['w1-', 'w2-', 'w3-']);
 });
 
 test('a setting applies to the workloads that have it', async () => {
@@ -44,12 +38,14 @@ test.for<[Partial<RunFlags>, string]>([
 
 test('a command that takes one workload refuses a list', async () => {
   const flags = { ...DEFAULT_RUN_FLAGS, workload: 'register,set' };
-  await expect(readRunConfig(flags)).rejects.toMatchObject({ code: 'GONG-E930' });
+  await expect(planSoleWorkload(flags)).rejects.toMatchObject({ code: 'GONG-E930' });
 });
 
 test('the queue of NATS, which has its own Raft group, shares no run', async () => {
-  const canShare = async (workload: string) =>
-    canShareRun(await readRunConfig({ ...DEFAULT_RUN_FLAGS, target: 'nats', workload }));
+  const canShare = async (workload: string) => {
+    const { system, workloads } = await read({ target: 'nats', workload });
+    return canShareRun(system, workloads[0].workload);
+  };
   expect([await canShare('register'), await canShare('queue')]).toEqual([true, false]);
 });
 
@@ -65,11 +61,30 @@ test('the excuse of one workload keeps only that one from stopping the run, and 
     };`,
   );
   const flags = { target, workload: 'rw-register,counter', audit: true, allowDocumented: true };
-  const { workloads, audit, stopOnViolation } = await read({ ...flags, stopOnViolation: true });
-  expect([stopOnViolation, ...workloads.map((one) => one.stopOnViolation)]).toEqual([
+  const plan = await read({ ...flags, stopOnViolation: true });
+  const { workloads, audit } = plan;
+  expect([stopsOnViolation(plan), ...workloads.map((one) => one.stopOnViolation)]).toEqual([
     true,
     true,
     false,
   ]);
   expect([audit?.isolation?.kind, audit?.restart]).toEqual(['partition', undefined]);
 });
+
+test.each(['rw-register,counter', 'counter,rw-register'])(
+  'the steps of a clock stay within the smallest offset that is promised to %s',
+  async (workload) => {
+    using project = new ScratchProject();
+    const target = project.write(
+      'store.ts',
+      `const clockOffset = { maxNs: 500e6, mayExitBeyond: true };
+      export const target = {
+        functions: ['read', 'write', 'incr'], nodes: 3,
+        launch: () => ({ command: 'true' }), probe: async () => ({}), connect: () => ({}),
+        promises: ({ model }) => ({ consistency: 'linearizable', ...(model === 'counter' && { clockOffset }) }),
+      };`,
+    );
+    const { faults } = await read({ target, workload });
+    expect(faults.nemeses.get('clock')).toHaveProperty('absorbExit');
+  },
+);

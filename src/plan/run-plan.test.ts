@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { readRunConfig, type RunFlags } from './run-config.ts';
 import { SAMPLE_PARSED_RUN_FLAGS } from '../dev/testing/run-flags.ts';
+import type { RunFlags } from '../lib/options/values.ts';
+import { planFlat } from '../dev/testing/flat-plan.ts';
 
-const read = (change: Partial<RunFlags>) =>
-  readRunConfig({ ...SAMPLE_PARSED_RUN_FLAGS, ...change });
+const read = (change: Partial<RunFlags>) => planFlat({ ...SAMPLE_PARSED_RUN_FLAGS, ...change });
 
 function writeTempFile(name: string, text: string): string {
   const directory = mkdtempSync(path.join(tmpdir(), 'gong-run-config-'));
@@ -51,7 +51,7 @@ describe('spare nodes', () => {
       fix: expect.stringContaining('--spares 1') as unknown,
     });
     const config = await read({ nemesis: 'membership', spares: '0', duration: '60s' });
-    const shapes = new Set(config.plan.map(({ shape }) => shape));
+    const shapes = new Set(config.planned.map(({ shape }) => shape));
     expect([...shapes].toSorted()).toEqual(['remove', 'remove-leader']);
   });
 

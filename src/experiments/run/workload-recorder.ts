@@ -1,0 +1,106 @@
+import { startRunJudge } from '../../analysis/checks/index.ts';
+import type { LiveHistoryChecker } from '../../analysis/judge/live-checker.ts';
+import type { Clock } from '../../contracts/clock.ts';
+import type { Target } from '../../contracts/target.ts';
+import type { WorkloadOptions } from '../../harness/run-options.ts';
+import { getOrCreate } from '../../lib/get-or-create.ts';
+import type { RunPlan } from '../../plan/run-plan.ts';
+import { adaptTargetToWorkload, type WorkloadPlan } from '../../plan/workloads.ts';
+import type { ClusterFinding } from '../../results/cluster-log.ts';
+import type { RunPaths } from '../../results/paths.ts';
+import { locateWorkload } from '../../results/workloads.ts';
+import { LargeValueSender } from '../../targets/large-values/sender.ts';
+
+export interface WorkloadRecorderPorts {
+  readonly paths: RunPaths;
+  readonly clock: Clock;
+  /** Prints a note, and adds it to the result of the run. */
+  readonly note: (text: string) => void;
+}
+
+/** The only workload of a run has the run's own directory. */
+export function locateWorkloadOfPlan(
+  ofRun: RunPaths,
+  { workloads }: RunPlan,
+  { workload }: WorkloadPlan,
+): RunPaths {
+  return workloads.length === 1 ? ofRun : locateWorkload(ofRun.root, workload.name);
+}
+
+/** The checker and the findings of one workload, while the run is executed. Disposal ends the checker. */
+export class WorkloadRecorder implements AsyncDisposable {
+  readonly paths: RunPaths;
+  readonly findings: ClusterFinding[] = [];
+  readonly #run: RunPlan;
+  readonly #ports: WorkloadRecorderPorts;
+  readonly #owned = new AsyncDisposableStack();
+  /** By their settings. A revised plan keeps its checker unless it needs another check. */
+  readonly #checkers = new Map<string, LiveHistoryChecker>();
+  readonly #largeValues: LargeValueSender;
+  #workload: WorkloadPlan;
+  #checker: LiveHistoryChecker;
+
+  constructor(run: RunPlan, workload: WorkloadPlan, ports: WorkloadRecorderPorts) {
+    const { paths, clock, note } = ports;
+    this.paths = paths;
+    this.#run = run;
+    this.#ports = ports;
+    this.#workload = workload;
+    this.#checker = this.#findChecker();
+    this.#largeValues = new LargeValueSender(
+      { ...workload, target: run.system.target },
+      { seed: run.seed, now: () => clock.now(), note },
+    );
+  }
+
+  get workload(): WorkloadPlan {
+    return this.#workload;
+  }
+
+  get checker(): LiveHistoryChecker {
+    return this.#checker;
+  }
+
+  /** Replaces the plan of the workload, which must not have started. */
+  adopt(revised: WorkloadPlan): void {
+    this.#workload = revised;
+    this.#checker = this.#findChecker();
+  }
+
+  /** @param target - the target that all workloads of the run share */
+  toHarnessOptions(target: Target): WorkloadOptions {
+    return {
+      ...this.#workload,
+      target: this.#largeValues.wrapTarget(adaptTargetToWorkload(target, this.#workload)),
+      paths: this.paths,
+      judge: this.#checker,
+      onFinding: (finding) => void this.findings.push(finding),
+    };
+  }
+
+  /** Returns the lines that the run's log gets after the load. */
+  finish(): readonly string[] {
+    return this.#largeValues.finish();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#owned.disposeAsync();
+  }
+
+  #findChecker(): LiveHistoryChecker {
+    const { model, isolation, allow, workload, stopOnViolation: isWatching } = this.#workload;
+    const { paths, clock, note } = this.#ports;
+    const settings = {
+      model,
+      isolation,
+      allow,
+      check: workload.check,
+      hasModel: workload.lacksModel !== true,
+      hasOneKey: workload.polling !== undefined,
+    };
+    const limits = { memoryBytesMax: this.#run.rules.budget.memoryBytes, now: () => clock.now() };
+    return getOrCreate(this.#checkers, JSON.stringify([settings, isWatching]), () =>
+      this.#owned.use(startRunJudge(paths.history, settings, { isWatching, note, ...limits })),
+    );
+  }
+}

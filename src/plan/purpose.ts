@@ -1,0 +1,15 @@
+/**
+ * Why a run is performed:
+ *
+ * - `test`: the user has planned it, as with `gong run`.
+ * - `trial`: a hunt or a nightly run has drawn it.
+ * - `comparison`: it is compared with runs before and after it.
+ * - `pair`: it is compared with another run at the same time.
+ * - `benchmark`: its clients only accompany the load of a benchmark.
+ */
+export type RunPurpose = 'test' | 'trial' | 'comparison' | 'pair' | 'benchmark';
+
+/** Whether the run has no faults, and Gong must minimize its own influence on the figures. */
+export function isMeasurement(purpose: RunPurpose): boolean {
+  return purpose === 'pair' || purpose === 'benchmark';
+}

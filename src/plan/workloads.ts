@@ -1,0 +1,175 @@
+import type { IsolationLevel } from '../../checker/index.ts';
+import { needsOf } from '../analysis/checks/table.ts';
+import type { Threshold } from '../analysis/thresholds/threshold.ts';
+import type { ConsistencyPromise, PromiseContext, Target } from '../contracts/target.ts';
+import type { ClientLoadSettings } from '../harness/controlled-load.ts';
+import type { RunTimeouts } from '../harness/run-options.ts';
+import { defined } from '../lib/assert.ts';
+import { SECOND } from '../lib/duration.ts';
+import { coversWorkload } from '../results/expectations.ts';
+import { withKeyPrefix } from '../targets/key-prefix.ts';
+import { describeForClients, withRenamedFunctions } from '../targets/renamed-functions.ts';
+import {
+  addSessions,
+  chooseWorkload,
+  type WorkloadChoice,
+} from '../targets/workload-compatibility.ts';
+import { documentedAnomalies, requireKnownFaults, selectModel } from './documented-anomalies.ts';
+import { readConvergenceLimits } from './flags/convergence-flags.ts';
+import { selectIsolationCheck, weakenGuaranteeForWorkload } from './flags/isolation-flag.ts';
+import { parseLoadFlags } from './flags/load-flags.ts';
+import { extendFinalReads } from './flags/round-trips.ts';
+import { parseThresholdFlags } from './flags/threshold-flags.ts';
+import type { PlanInputs } from './inputs.ts';
+import { countReadNodes, planLagMeasurement, whyNoStalenessMetric } from './lag-measurement.ts';
+import { readsSettingsAfterStart } from './load-system.ts';
+import { allowReplicaReads } from './replicas.ts';
+import type { RunRules } from './rules.ts';
+import { requireShareableWorkloads, selectSettings, shareLoad } from './shared-run.ts';
+import type { SystemUnderTest } from './system.ts';
+
+/** Everything that depends on a workload, or on what the store promises to it. */
+export interface WorkloadPlan extends WorkloadChoice {
+  readonly promise: ConsistencyPromise;
+  readonly model: string;
+  /** The isolation level to check; undefined if the workload is checked for linearizability. */
+  readonly isolation: IsolationLevel | undefined;
+  /** The anomalies that are tolerated at that level. */
+  readonly allow: readonly string[] | undefined;
+  readonly hasWeakReads: boolean;
+  /** The workload's share of the clients and of the rate. */
+  readonly load: ClientLoadSettings;
+  readonly limits: Partial<RunTimeouts>;
+  readonly thresholds: readonly Threshold[];
+  /** Whether a violation of this workload ends the run. */
+  readonly stopOnViolation: boolean;
+  /** Separates the keys of several workloads. It follows the key prefix of the system. */
+  readonly ownKeyPrefix: string | undefined;
+}
+
+export type WorkloadPlans = readonly [WorkloadPlan, ...WorkloadPlan[]];
+
+/**
+ * Plans each workload as if it ran alone, and then gives it a share of the load.
+ *
+ * @throws UserError (`usage`)
+ */
+export function planWorkloads(
+  inputs: PlanInputs,
+  system: SystemUnderTest,
+  rules: RunRules,
+): WorkloadPlans {
+  const {
+    flags,
+    system: { target },
+  } = inputs;
+  const promise = target.promises(toPromiseContext(system));
+  const choices = inputs.workloads.map(({ workload }) => chooseWorkload(target, promise, workload));
+  const count = choices.length;
+  if (count > 1)
+    requireShareableWorkloads(
+      flags,
+      system,
+      choices.map(({ workload }) => workload),
+    );
+  const [first, ...others] = choices.map((choice, position): WorkloadPlan => {
+    if (count === 1) return planWorkload(inputs, system, rules, choice);
+    const own = { ...flags, set: selectSettings(flags.set, [choice.workload]) };
+    const alone = planWorkload({ ...inputs, flags: own }, system, rules, choice);
+    const load = shareLoad(alone.load, { position, count });
+    return { ...alone, load, ownKeyPrefix: `w${position + 1}-` };
+  });
+  return [defined(first, 'a run needs a workload'), ...others];
+}
+
+/** Returns the target as the clients of one workload use it. */
+export function adaptTargetToWorkload(
+  target: Target,
+  { workload, ownKeyPrefix }: WorkloadPlan,
+): Target {
+  const renamed = withRenamedFunctions(target, workload);
+  return ownKeyPrefix === undefined ? renamed : withKeyPrefix(renamed, ownKeyPrefix);
+}
+
+function toPromiseContext(system: SystemUnderTest): PromiseContext {
+  const { readMode, settings, nodes, clusterKind, replicasBehind, serverSettings } = system;
+  return {
+    readMode,
+    settings,
+    nodes,
+    controlsNodes: clusterKind.startsNodes,
+    ...(replicasBehind.length > 0 && { hasHiddenReplicas: true }),
+    ...(serverSettings && { serverSettings }),
+  };
+}
+
+function planWorkload(
+  inputs: PlanInputs,
+  system: SystemUnderTest,
+  rules: RunRules,
+  choice: WorkloadChoice,
+): WorkloadPlan {
+  const {
+    flags,
+    durationNs,
+    system: { target },
+  } = inputs;
+  const workload =
+    flags.sessions === true ? addSessions({ ...system, ...choice }) : choice.workload;
+  const needs = needsOf(workload);
+  const check = {
+    model: describeForClients(workload).model,
+    checksIsolation: needs.hasLevels === true,
+  };
+  const declared = allowReplicaReads(
+    target.promises({ ...toPromiseContext(system), ...check }),
+    system.replicasBehind,
+  );
+  requireKnownFaults(declared, system.target);
+  const promise = weakenGuaranteeForWorkload(declared, workload);
+  const { hasWeakReads, weaknesses } = documentedAnomalies(promise, workload);
+  const isolationCheck = selectIsolationCheck({ target, promise: declared, workload }, flags);
+  const load = parseLoadFlags(flags, workload, system.nodes, countReadNodes(system));
+  const thresholds = parseThresholdFlags(flags.threshold, {
+    functions: workload.functions,
+    workload: workload.name,
+    whyNotMeasured: whyNoStalenessMetric(workload.model, flags.values),
+    measuresConvergence: needs.allowsLag === true && workload.hasDecrements !== true,
+    countsMessages: flags.bin !== undefined,
+  });
+  const lag = planLagMeasurement(flags, {
+    ...system,
+    ...rules,
+    workload,
+    thresholds,
+    hasWeakReads,
+  });
+  // A run that stopped at an excused violation would pass without its sanity checks and thresholds.
+  const mayExcuse =
+    (flags.allowDocumented === true &&
+      (readsSettingsAfterStart(system) || weaknesses.length > 0)) ||
+    inputs.known.some((one) => one.target === target.name && coversWorkload(one, workload.name));
+  return {
+    ...choice,
+    ...isolationCheck,
+    workload,
+    promise,
+    model: selectModel(workload, promise),
+    hasWeakReads,
+    load: { ...load, ...lag.load },
+    limits: extendFinalReads(system.roundTrips, {
+      ...rules.limits,
+      // A target that admits stale reads gets more time to converge.
+      ...(hasWeakReads && { convergeNs: 3 * SECOND }),
+      ...lag.limits,
+      // These workloads read every key at the end, and a longer run has more keys.
+      ...((needs.spansKeys ?? needs.hasInvariants) && {
+        finalReadsNs: 30 * SECOND + durationNs / 2 + (workload.finalReadPatienceNs ?? 0),
+      }),
+      ...readConvergenceLimits(flags, { ...system, workload }, durationNs),
+    }),
+    thresholds,
+    stopOnViolation: flags.stopOnViolation === true && !mayExcuse,
+    ownKeyPrefix: undefined,
+  };
+}
