@@ -25,6 +25,8 @@ const projects = TIERS.map((tier, index): TestProjectInlineConfiguration => ({
   test: {
     ...tier,
     sequence: { groupOrder: index },
+    // In GitHub Actions, the commands under test would otherwise report to the job.
+    env: { GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '' },
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
     // Node's own loader is faster than Vite's, and each worker loads a module only once.

@@ -64,3 +64,19 @@ export async function executeExperiment(
     handlers?.[Symbol.dispose]();
   }
 }
+
+/** Like `executeExperiment`, for a command that reports to CI: it reports a fatal error there too. */
+export function executeReportedExperiment(
+  flags: Parameters<typeof executeExperiment>[0],
+  experiment: (control: ExperimentControl) => Promise<ExperimentResult>,
+): Promise<ExitCode> {
+  return executeExperiment(flags, async (control) => {
+    try {
+      return await experiment(control);
+    } catch (error) {
+      const { reportFatalError } = await import('../experiments/outcome/ci.ts');
+      await reportFatalError(control, error);
+      throw error;
+    }
+  });
+}

@@ -4,7 +4,7 @@ import type { RunHooks } from '../experiments/run/record.ts';
 import { performRun } from '../experiments/run/run.ts';
 import { repeatUntilFailure } from '../experiments/run/until-failure.ts';
 import type { ExitCode } from '../lib/exit-codes.ts';
-import { executeExperiment } from './execute.ts';
+import { executeExperiment, executeReportedExperiment } from './execute.ts';
 import { enterNamespaces } from './namespaces.ts';
 import type { RunSubstitutes } from './run-args.ts';
 import type { GivenOptions } from '../lib/options/values.ts';
@@ -25,7 +25,7 @@ export async function runRunCommand(
   // The manifest keeps the user's spelling if that names all options.
   const isComplete = isDeepStrictEqual(options, given);
   const request = { options, argv: isComplete ? argv : undefined, hooks, perform: hooks.perform };
-  return executeExperiment(options, (control) =>
+  return executeReportedExperiment(options, (control) =>
     options.untilFailure === undefined
       ? performRun(request, control)
       : repeatUntilFailure(request, options.untilFailure, control),

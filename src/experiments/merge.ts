@@ -14,7 +14,7 @@ export async function mergeResults(
   // A merge is not interrupted halfway, because it has no partial result.
   control.signal.throwIfAborted();
   if (directories.some((directory) => findFirstNightlyRun(directory) !== undefined))
-    return sendNightlyResult(control, await mergeShards(directories, flags));
+    return sendNightlyResult(control, await mergeShards(directories, flags, control));
   if (!directories.some(hasSweep) && directories.some((one) => findBenchmarks(one).length > 0))
     return mergeBenchShards(directories, flags, control);
   return runMergeCommand(directories, flags, argv, control);

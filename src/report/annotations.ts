@@ -9,14 +9,39 @@ const MESSAGE_LENGTH_MAX = 2_000;
 
 type AnnotationLevel = 'error' | 'warning';
 
-interface Annotation {
+export interface Annotation {
   readonly level: AnnotationLevel;
   readonly title: string;
   readonly message: string;
 }
 
+export interface CommandEnding {
+  readonly isPassed: boolean;
+  /** The reasons for the exit code. They are shown unless a check of the run explains it. */
+  readonly annotations: readonly Annotation[];
+}
+
 /** Returns the workflow commands, one per line, that GitHub turns into annotations. */
-export function githubAnnotations(facts: RunResults): readonly string[] {
+export function githubAnnotations(
+  facts: RunResults | undefined,
+  ending?: CommandEnding,
+): readonly string[] {
+  const own = facts === undefined ? [] : listRunAnnotations(facts);
+  const isExplained = ending?.isPassed === false && own.some(({ level }) => level === 'error');
+  const all: readonly Annotation[] =
+    ending === undefined || isExplained
+      ? own
+      : [...ending.annotations, ...own.map((one) => ({ ...one, level: 'warning' }) as const)];
+  return (['error', 'warning'] as const).flatMap((level) => {
+    const ofLevel = all.filter((annotation) => annotation.level === level);
+    if (ofLevel.length <= ANNOTATIONS_PER_LEVEL_MAX) return ofLevel.map(formatWorkflowCommand);
+    const shown = ofLevel.slice(0, ANNOTATIONS_PER_LEVEL_MAX - 1);
+    const message = `… and ${ofLevel.length - shown.length} more annotations; see the job summary`;
+    return [...shown, { level, title: 'Gong', message }].map(formatWorkflowCommand);
+  });
+}
+
+function listRunAnnotations(facts: RunResults): readonly Annotation[] {
   const named = facts.workloads?.flatMap((one) =>
     listCheckResults(one).map((result) => ({
       ...result,
@@ -24,17 +49,10 @@ export function githubAnnotations(facts: RunResults): readonly string[] {
     })),
   );
   const results = (named ?? listCheckResults(facts)).toSorted((a, b) => rankOf(a) - rankOf(b));
-  const all = results.flatMap((result): readonly Annotation[] => {
+  return results.flatMap((result): readonly Annotation[] => {
     const { status, title, sentence, details = [sentence], message = details.join('\n') } = result;
     const level = status === 'failed' || status === 'undecided' ? 'error' : 'warning';
     return title === undefined ? [] : [{ level, title, message }];
-  });
-  return (['error', 'warning'] as const).flatMap((level) => {
-    const ofLevel = all.filter((annotation) => annotation.level === level);
-    if (ofLevel.length <= ANNOTATIONS_PER_LEVEL_MAX) return ofLevel.map(formatWorkflowCommand);
-    const shown = ofLevel.slice(0, ANNOTATIONS_PER_LEVEL_MAX - 1);
-    const message = `… and ${ofLevel.length - shown.length} more annotations; see summary.md`;
-    return [...shown, { level, title: 'Gong', message }].map(formatWorkflowCommand);
   });
 }
 

@@ -39,12 +39,7 @@ export function formatFaultsAndSettings(manifest: Manifest): string {
     scheduled === undefined
       ? `nemesis ${formatManifestOptionValue(manifest.config, 'nemesis')}`
       : `scheduled faults ${scheduled}`;
-  return faults + formatSettings(readRecordedOptions(manifest).set) + formatRoundTrips(manifest);
-}
-
-/** Returns a suffix such as `, rtt 40 ms between all nodes`, which is empty without `--rtt`. */
-export function formatRoundTrips({ rtt }: Pick<Manifest, 'rtt'>): string {
-  return rtt === undefined ? '' : `, rtt ${rtt}`;
+  return faults + formatSettings(readRecordedOptions(manifest).set);
 }
 
 /** Returns a suffix such as `, set w=1`, which is empty without settings. */

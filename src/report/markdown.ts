@@ -29,6 +29,12 @@ export function codeBlock(lines: readonly string[], language: string = 'text'): 
   return [`${fence}${language}`, ...safe, fence];
 }
 
+/** Moves every heading down one level, so that the document can be a part of another. */
+export function demoteHeadings(markdown: string): string {
+  const fenceOrHeading = /^(`{3,})[^]*?^\1$|^#/gm;
+  return markdown.replaceAll(fenceOrHeading, (match) => (match === '#' ? '##' : match));
+}
+
 /** Formats a Markdown table that is also aligned as plain text, with numbers on the right. */
 export function markdownTable(
   header: readonly string[],

@@ -31,6 +31,8 @@ export interface PageSection {
 export type Block =
   | Markup
   | TableBlock
+  /** Divides a section. */
+  | { readonly type: 'heading'; readonly title: string }
   | { readonly type: 'list'; readonly items: readonly Cell[]; readonly markdownMax?: number }
   | { readonly type: 'notes'; readonly notes: readonly Note[]; readonly labelWidth: number }
   | { readonly type: 'command'; readonly command: string | readonly string[] }

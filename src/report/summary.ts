@@ -1,4 +1,4 @@
-import { plural } from '../lib/text.ts';
+import { plural, capitalize } from '../lib/text.ts';
 import { formatDuration, formatTimeSinceStart } from '../lib/duration.ts';
 import type { StalenessReport } from '../analysis/staleness/report.ts';
 import { formatErrorSummary } from '../analysis/statistics/operation-counts.ts';
@@ -15,7 +15,7 @@ import { describeFailurePlace, describeStorageUsage } from './text/storage.ts';
 import { describeOptionalCounts } from './text/messages.ts';
 import { describeDiagnosis, formatDiagnosisCounts } from './text/diagnosis.ts';
 import { describeAnomaly, describeLossCheck } from './text/anomalies.ts';
-import { codeBlock, escapeMarkdown, markdownTable } from './markdown.ts';
+import { codeBlock, escapeMarkdown, markdownTable, escapeWholeMarkdown } from './markdown.ts';
 import { opsCsvSkippedNote } from './ops-csv-limit.ts';
 import type { ReportFileWriter } from './format.ts';
 import { writeAtomically } from '../results/atomic-file.ts';
@@ -28,8 +28,6 @@ import {
 } from './command-line.ts';
 import { describeNodes } from '../results/manifest.ts';
 import { runHeadline } from './cluster-findings.ts';
-import { describePlantedBug } from '../results/planted-bug.ts';
-import { formatProgram } from '../results/program.ts';
 import { cachedRunStaleness } from './run-staleness.ts';
 import { formatStalenessReport, deviatesFromSingleCopy } from './text/stale-reads.ts';
 import { describeStoredStaleness } from './text/staleness.ts';
@@ -40,6 +38,7 @@ import { viewVerdict } from './verdicts/index.ts';
 import { formatPageAsMarkdown } from './text/result-page.ts';
 import { buildWorkloadsPage } from './workloads-page.ts';
 import { nameAppliedExcuse } from '../results/excuses.ts';
+import { describeSubject } from './subject-facts.ts';
 
 /** These limits keep the summary readable and far below GitHub's limit of 1 MiB per step. */
 const LISTED_FAULTS_MAX = 100;
@@ -102,18 +101,17 @@ function headlineSection(record: LoadedRunDirectory): readonly string[] {
     : '';
 
   const lines = [`# Gong: ${escapeMarkdown(items)}${known} (${describeRunExit(record)})`];
-  if (manifest?.plantedBug !== undefined) {
-    lines.push('', `**${escapeMarkdown(describePlantedBug(manifest.plantedBug))}.**`);
-  }
   if (manifest !== undefined) {
-    const { workload, seed, config, startedAt, gong, node } = manifest;
+    const { workload, config, startedAt, gong, node } = manifest;
+    const { warning, line } = describeSubject(manifest);
+    if (warning !== undefined) lines.push('', `**${escapeMarkdown(warning)}.**`);
     const option = (name: string): string =>
       escapeMarkdown(formatManifestOptionValue(config, name));
     lines.push(
       '',
       `${escapeMarkdown(workload)} on ${escapeMarkdown(describeNodes(manifest))} for ${option('duration')}, ` +
-        `reads ${option('readMode')}, ${escapeMarkdown(formatFaultsAndSettings(manifest))}, seed ${escapeMarkdown(seed)}.`,
-      `Tested ${escapeMarkdown(formatProgram(manifest))}.`,
+        `reads ${option('readMode')}, ${escapeMarkdown(formatFaultsAndSettings(manifest))}.`,
+      `${escapeWholeMarkdown(capitalize(line))}.`,
       `Started ${escapeMarkdown(startedAt)}; Gong ${escapeMarkdown(gong)}, Node ${escapeMarkdown(node)}.`,
     );
   }

@@ -1,6 +1,5 @@
 import { toKnownExitCode } from '../lib/exit-codes.ts';
 import { describeNodes } from '../results/manifest.ts';
-import { describePlantedBug } from '../results/planted-bug.ts';
 import { workloadSubdirectory } from '../results/workloads.ts';
 import { listCheckResults } from './check-results.ts';
 import { formatFaultsAndSettings, formatRunCommand } from './command-line.ts';
@@ -14,6 +13,7 @@ import { describeFault } from './text/faults.ts';
 import { describeRunExit } from './text/run-details.ts';
 import { formatWorkloadRow, formatWorkloadsHeadline, type WorkloadResults } from './workloads.ts';
 import { buildWorkloadsTimeline } from './workloads-timeline.ts';
+import { describeSubject } from './subject-facts.ts';
 
 const LISTED_ITEMS_MAX = 100;
 
@@ -37,16 +37,18 @@ export function buildWorkloadsPage(
     ];
   });
   const columns = ['workload', 'result', 'verdict', 'operations'].map((title) => ({ title }));
+  const subject = manifest && describeSubject(manifest);
   const commands: Block[] = manifest
     ? [{ type: 'command', command: formatRunCommand(manifest) }]
     : [];
   return {
     headline: `${formatWorkloadsHeadline(workloads)} (${describeRunExit(record)})`,
     tone: toneOfExit(toKnownExitCode(outcome?.exit ?? null)),
-    summary: manifest?.plantedBug && describePlantedBug(manifest.plantedBug),
+    summary: subject?.warning,
     facts: [
       manifest &&
-        `${workloads.length} workloads on ${describeNodes(manifest)}, ${formatFaultsAndSettings(manifest)}, seed ${manifest.seed}.`,
+        `${workloads.length} workloads on ${describeNodes(manifest)}, ${formatFaultsAndSettings(manifest)}.`,
+      subject?.line,
     ],
     sections: [
       {

@@ -82,3 +82,12 @@ export const RESULT_PAGES = {
 } as const;
 
 export type ResultKindName = keyof typeof RESULT_PAGES;
+
+/** The data and the Markdown summary of each kind of result that is not stored as a run. */
+export const RESULT_FILES = {
+  nightly: { json: 'night.json', markdown: 'summary.md' },
+  hunt: { json: 'hunt.json', markdown: 'hunt.md' },
+  comparison: { json: 'comparison.json', markdown: 'comparison.md' },
+  sweep: { json: 'result.json', markdown: 'sweep.md' },
+  'stale-reads': { json: 'stale.json', markdown: 'stale.md' },
+} as const;

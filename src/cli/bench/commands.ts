@@ -1,6 +1,6 @@
 import type { BenchFlags } from '../../experiments/bench/config.ts';
 import { type CommandContext, repeatableOption } from '../run-args.ts';
-import { executeExperiment } from '../execute.ts';
+import { executeReportedExperiment } from '../execute.ts';
 import { listOptionsIn } from '../../lib/options/values.ts';
 import { addFlags } from '../../lib/options/command-line.ts';
 import { addLoadFlags } from '../load-flags.ts';
@@ -58,7 +58,7 @@ export function addBenchCommand({
   }).action(async (flags: BenchFlags) => {
     const { runBench } = await import('../../experiments/bench/bench.ts');
     setExit(
-      await executeExperiment(flags, (control) =>
+      await executeReportedExperiment(flags, (control) =>
         runBench(flags, argv, control, executeRepetition),
       ),
     );

@@ -7,7 +7,7 @@ import {
   SIMULTANEOUS_HELP,
   VERBOSE_HELP,
 } from '../run-args.ts';
-import { executeExperiment } from '../execute.ts';
+import { executeReportedExperiment } from '../execute.ts';
 import { listOptionsIn } from '../../lib/options/values.ts';
 import { addFlags, readGivenOptions } from '../../lib/options/command-line.ts';
 import { OUTPUT_HEADING } from '../../lib/options/help-groups.ts';
@@ -67,7 +67,9 @@ export function addCompareCommand(context: CommandContext): void {
     const options = readGivenOptions(compare);
     const request = { flags: { ...flags, endpointLists }, options, argv, perform };
     setExit(
-      await executeExperiment(flags, (control) => runCompareCommand(directories, request, control)),
+      await executeReportedExperiment(flags, (control) =>
+        runCompareCommand(directories, request, control),
+      ),
     );
   });
 }

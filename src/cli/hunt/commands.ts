@@ -1,6 +1,6 @@
 import type { CommandContext } from '../run-args.ts';
 import type { HuntFlags } from '../../experiments/hunt/run-hunt.ts';
-import { executeExperiment } from '../execute.ts';
+import { executeReportedExperiment } from '../execute.ts';
 import { listOptionsIn } from '../../lib/options/values.ts';
 import { addFlags, readGivenOptions } from '../../lib/options/command-line.ts';
 
@@ -45,7 +45,7 @@ export function addHuntCommand({ program, runTrial, setExit }: CommandContext): 
   hunt.action(async (flags: HuntFlags) => {
     const { runHuntCommand } = await import('../../experiments/hunt/run-hunt.ts');
     setExit(
-      await executeExperiment(flags, (control) =>
+      await executeReportedExperiment(flags, (control) =>
         runHuntCommand(flags, readGivenOptions(hunt), control, runTrial),
       ),
     );

@@ -1,6 +1,6 @@
 import type { CommandContext } from '../run-args.ts';
 import type { NightlyFlags } from '../../experiments/nightly/nightly.ts';
-import { executeExperiment } from '../execute.ts';
+import { executeReportedExperiment } from '../execute.ts';
 import { createFlag } from '../../lib/options/command-line.ts';
 
 export function addNightlyCommand({ program, setExit }: CommandContext): void {
@@ -24,7 +24,9 @@ export function addNightlyCommand({ program, setExit }: CommandContext): void {
       // A dry run lists the combinations as text, even with --json.
       const output = flags.dryRun === true ? {} : flags;
       setExit(
-        await executeExperiment(output, (control) => runNightlyCommand(suite, flags, control)),
+        await executeReportedExperiment(output, (control) =>
+          runNightlyCommand(suite, flags, control),
+        ),
       );
     });
 }

@@ -1,7 +1,7 @@
 import { addInputOptions, type ValidNamesForHelp } from '../check/commands.ts';
 import type { StaleFlags } from '../../experiments/stale/stale.ts';
 import { type CommandContext, JSON_HELP, repeatableOption, VERBOSE_HELP } from '../run-args.ts';
-import { executeExperiment } from '../execute.ts';
+import { executeReportedExperiment } from '../execute.ts';
 import { listOptionsIn } from '../../lib/options/values.ts';
 import { addFlags, readGivenOptions } from '../../lib/options/command-line.ts';
 import { OUTPUT_HEADING } from '../../lib/options/help-groups.ts';
@@ -45,7 +45,7 @@ export function addStaleCommand(
   stale.action(async (files: string[], flags: StaleFlags) => {
     const { runStaleCommand } = await import('../../experiments/stale/stale.ts');
     setExit(
-      await executeExperiment(flags, (control) =>
+      await executeReportedExperiment(flags, (control) =>
         runStaleCommand(files, flags, readGivenOptions(stale), control, perform),
       ),
     );

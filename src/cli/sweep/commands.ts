@@ -7,7 +7,7 @@ import {
   SIMULTANEOUS_HELP,
   VERBOSE_HELP,
 } from '../run-args.ts';
-import { executeExperiment } from '../execute.ts';
+import { executeReportedExperiment } from '../execute.ts';
 import { DEFAULT_RUN_FLAGS, listOptionsIn } from '../../lib/options/values.ts';
 import { addFlags, readGivenOptions } from '../../lib/options/command-line.ts';
 import { OUTPUT_HEADING } from '../../lib/options/help-groups.ts';
@@ -56,7 +56,7 @@ export function addSweepCommand(context: CommandContext): void {
   sweep.action(async (flags: SweepFlags) => {
     const { runSweepCommand } = await import('../../experiments/sweep/sweep.ts');
     const request = { flags, options: readGivenOptions(sweep), argv, perform };
-    setExit(await executeExperiment(flags, (control) => runSweepCommand(request, control)));
+    setExit(await executeReportedExperiment(flags, (control) => runSweepCommand(request, control)));
   });
   program
     .command('merge')
@@ -80,7 +80,7 @@ export function addSweepCommand(context: CommandContext): void {
     .action(async (directories: readonly string[], flags: MergeFlags) => {
       const { mergeResults } = await import('../../experiments/merge.ts');
       setExit(
-        await executeExperiment(flags, (control) =>
+        await executeReportedExperiment(flags, (control) =>
           mergeResults(directories, flags, argv, control),
         ),
       );

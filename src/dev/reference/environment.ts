@@ -100,8 +100,19 @@ export const ENVIRONMENT_VARIABLES: readonly EnvironmentVariables[] = [
     about: 'A prefix for the names of official images, such as a registry mirror',
   },
   {
-    names: ['GITHUB_ACTIONS', 'GITHUB_STEP_SUMMARY'],
-    about: 'In GitHub Actions, Gong prints annotations and appends to the job summary',
+    names: ['GITHUB_STEP_SUMMARY'],
+    about:
+      'The file to which `gong run`, `bench`, `stale`, `hunt`, `compare`, `sweep`, `nightly` and ' +
+      '`merge` each append one summary. A run inside another command, `--until-failure` or ' +
+      '`--bisect` adds none of its own. If this file or a report cannot be written, the command ' +
+      'exits with 75 unless its result is more severe; `hunt`, `stale` and a comparison of stored ' +
+      'runs only warn',
+  },
+  {
+    names: ['GITHUB_ACTIONS'],
+    about:
+      'If `true`, these commands print at least one error annotation if they fail, and none if ' +
+      'they pass. Excused violations become warnings',
   },
   {
     names: ['GITHUB_SERVER_URL', 'GITHUB_REPOSITORY', 'GITHUB_RUN_ID', 'CI_JOB_URL'],

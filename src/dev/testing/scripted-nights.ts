@@ -5,6 +5,8 @@ import type { JobResult, NightlyRunJob } from '../../experiments/nightly/job.ts'
 import { startOrResumeNightly } from '../../experiments/nightly/run-nightly.ts';
 import type { SavedNightlyRun } from '../../experiments/nightly/save.ts';
 import { SECOND } from '../../lib/duration.ts';
+import { recordEvents } from './events.ts';
+import type { ExperimentControl } from '../../experiments/control.ts';
 
 const OPTIONS = { target: 'store', duration: '2s' };
 const COMBINATIONS: readonly Combination[] = [
@@ -45,33 +47,35 @@ export interface NightScript {
 export function runScriptedNight(
   resultsDir: string,
   script: NightScript = {},
+  control: ExperimentControl = recordEvents(),
 ): Promise<SavedNightlyRun> {
   const { budgetS = 200, shard: [index, count] = [1, 1], commit = 'a', rate = '9/s' } = script;
-  return startOrResumeNightly({
-    suite: {
-      name: 's',
-      file: undefined,
-      budgetNs: budgetS * SECOND,
-      combinations: COMBINATIONS.map((one) => ({ ...one, options: { ...OPTIONS, rate } })),
-      skipped: [],
-      build: 'make',
+  return startOrResumeNightly(
+    {
+      suite: {
+        name: 's',
+        file: undefined,
+        budgetNs: budgetS * SECOND,
+        combinations: COMBINATIONS.map((one) => ({ ...one, options: { ...OPTIONS, rate } })),
+        skipped: [],
+        build: 'make',
+      },
+      shard: { index, count },
+      resultsDir,
+      seed: undefined,
+      retentionMs: Infinity,
+      commit: { id: commit.repeat(40), hasChanges: false },
+      versionOf: () => 'v',
+      buildOf: () => 'v',
+      runJob: async (job) => {
+        script.beforeJob?.(job);
+        return script.facts === undefined
+          ? runJob(job, script, resultsDir)
+          : { facts: script.facts, seconds: RUN_SECONDS };
+      },
     },
-    shard: { index, count },
-    resultsDir,
-    seed: undefined,
-    retentionMs: Infinity,
-    commit: { id: commit.repeat(40), hasChanges: false },
-    versionOf: () => 'v',
-    buildOf: () => 'v',
-    runJob: async (job) => {
-      script.beforeJob?.(job);
-      return script.facts === undefined
-        ? runJob(job, script, resultsDir)
-        : { facts: script.facts, seconds: RUN_SECONDS };
-    },
-    signal: new AbortController().signal,
-    report: () => {},
-  });
+    control,
+  );
 }
 
 function runJob(

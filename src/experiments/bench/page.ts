@@ -24,8 +24,6 @@ import type { Block, Markup, ResultPage } from '../../report/result-page.ts';
 import { toneOfExit } from '../../report/text/exit.ts';
 import { type Manifest, readManifest } from '../../results/manifest.ts';
 import { type RunPaths, runPaths } from '../../results/paths.ts';
-import { describePlantedBug } from '../../results/planted-bug.ts';
-import { formatProgram } from '../../results/program.ts';
 import {
   buildCpuCharts,
   buildLatencyCharts,
@@ -43,6 +41,7 @@ import {
 } from './text.ts';
 import { describeDocumentedResults } from './documented.ts';
 import { describeDataSet } from './data-set.ts';
+import { describeSubject } from '../../report/subject-facts.ts';
 
 /** More notes than this are folded. */
 const OPEN_NOTE_COUNT_MAX = 8;
@@ -161,17 +160,14 @@ function describeCanaries({ verdict, exit }: BenchJson): string {
 }
 
 function describeSetup(json: BenchJson): readonly Markup[] {
-  const { nodes, workload, isolation, seed, commit, plantedBug, shard, mergedFrom } = json;
+  const { nodes, workload, isolation, commit, shard, mergedFrom } = json;
+  const { warning, line } = describeSubject(json);
   return [
-    plantedBug === null
-      ? undefined
-      : escapedHtml`<strong>${describePlantedBug(plantedBug)}</strong>`,
-    `Benchmark of ${formatProgram(json)} on ${plural(nodes, 'node')}${commit ? `, commit ${commit}` : ''}`,
-    workload === undefined
-      ? `${describeDataSet(json)}; seed ${seed}`
-      : `workload ${workload}; seed ${seed}`,
+    warning && escapedHtml`<strong>${warning}</strong>`,
+    `Benchmark on ${plural(nodes, 'node')}${commit ? `, commit ${commit}` : ''}`,
+    line,
+    workload === undefined ? describeDataSet(json) : `workload ${workload}`,
     isolation && `Isolation level ${isolation}`,
-    json.rtt && `Round-trip times: ${json.rtt}`,
     ...(json.warnings ?? []),
     shard
       ? `This is shard ${shard.index} of ${shard.count}: a part of the load. gong merge adds the shards.`

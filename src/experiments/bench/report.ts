@@ -26,6 +26,7 @@ import {
   sendText,
   sendResult,
   wrapped,
+  nestControl,
 } from '../control.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { describeDocumentedResults } from './documented.ts';
@@ -33,7 +34,7 @@ import { describeDataSet } from './data-set.ts';
 
 export interface BenchReport extends BenchEvidence {
   readonly paths: RunPaths;
-  readonly flags: { readonly json?: boolean; readonly isCompared?: boolean };
+  readonly flags: { readonly json?: boolean };
   readonly control: ExperimentControl;
   /** The lines below the verdict. */
   readonly notes: readonly string[];
@@ -89,11 +90,11 @@ function saveBench(report: BenchReport, json: BenchJson, isLast: boolean): Promi
     paths,
     facts: addBenchFacts(facts, json),
     time,
-    control,
+    control: isLast ? control : nestControl(control),
     // The HTML report on the canary clients is only worth its cost if they found a violation.
     html: facts.verdict?.valid === false,
     isDiskBounded: false,
-    isOneOfSeveral: !isLast || report.flags.isCompared === true,
+    reasons: json.reasons,
     before: () => saveBenchResults(paths, json).then(() => appendGateFailures(report)),
     ...(isLast && { after: () => saveBenchPage(paths, json) }),
   });

@@ -1,6 +1,6 @@
 import { EXIT } from '../../lib/exit-codes.ts';
 import { formatSize } from '../../lib/size.ts';
-import { plural } from '../../lib/text.ts';
+import { plural, capitalize } from '../../lib/text.ts';
 import { escapedHtml } from '../../report/html/html.ts';
 import { formatUtcMinute, renderExitCell } from '../../report/html/result-grid.ts';
 import {
@@ -79,7 +79,7 @@ export function renderIndexPage(
 }
 
 function titleOf({ noun }: ResultKind): string {
-  return `${noun.charAt(0).toUpperCase()}${noun.slice(1)}s`;
+  return `${capitalize(noun)}s`;
 }
 
 function renderResults(kind: ResultKind, results: readonly ListedResult[]): readonly Markup[] {

@@ -27,8 +27,8 @@ import {
   provedNothingReason,
   type FailureReason,
 } from '../outcome/outcome.ts';
-import { publishReports } from '../outcome/publish.ts';
-import { outcomeText } from '../outcome/render.ts';
+import { publishResult } from '../outcome/publish.ts';
+import { outcomeText, outcomeMarkdown } from '../outcome/render.ts';
 import { buildManifest } from '../run/manifest.ts';
 import { type BaselineFile, type BaselineRuns, readBaseline } from './baseline-file.ts';
 import { readMeasuredRun } from './measured-run.ts';
@@ -154,30 +154,38 @@ export async function recordBaseline(
     }
     if (control.signal.aborted || !hasMetricValues(run)) break;
   }
-  const outcome = decideOutcome(
+  const decided = decideOutcome(
     runs.map((run) => ({ ...run, subject })),
     listInterruptFailures(interruptExit(control.signal)),
   );
   const isComplete = !control.signal.aborted && runs.every(hasMetricValues);
   const passed = isComplete ? runs.filter(({ exit }) => exit === EXIT.pass) : [];
   let recorded = 0;
-  const exit = await publishReports(control, outcome, [
-    async () => {
-      if (passed.length === 0) return;
-      const known = readBaseline(file)?.machines;
-      const machines = { ...known, [describeHardware()]: { manifest, seed, runs: passed } };
-      await writeJson(file, { schema: 1, machines } satisfies BaselineFile);
-      recorded = passed.length;
-      const type = flags.json === true ? 'note' : 'text';
-      control.onEvent({ type, text: describeSavedBaseline(file, recorded) });
-    },
-    () => sendRemainingKeys(control, [template.config], root),
-    // A recorded baseline has no reports that would replace those of the unfinished result.
-    () => rm(join(root, 'junit.xml'), { force: true }).then(() => markFinished(root)),
-  ]);
-  const json = { schema: 1, ...outcome, exit, baseline: file, recorded, directory: root };
+  const writeBaseline = async (): Promise<void> => {
+    if (passed.length === 0) return;
+    const known = readBaseline(file)?.machines;
+    const machines = { ...known, [describeHardware()]: { manifest, seed, runs: passed } };
+    await writeJson(file, { schema: 1, machines } satisfies BaselineFile);
+    recorded = passed.length;
+    const type = flags.json === true ? 'note' : 'text';
+    control.onEvent({ type, text: `${describeSavedBaseline(file, recorded).join('\n')}\n` });
+  };
+  const { outcome } = await publishResult(control, {
+    outcome: decided,
+    markdown: (final) =>
+      recorded === 0
+        ? outcomeMarkdown('no baseline was recorded', final)
+        : outcomeMarkdown('new baseline', final, describeSavedBaseline(file, recorded)),
+    before: [
+      writeBaseline,
+      // A recorded baseline has no reports that would replace those of the unfinished result.
+      () => rm(join(root, 'junit.xml'), { force: true }).then(() => markFinished(root)),
+    ],
+  });
+  sendRemainingKeys(control, [template.config], root);
+  const json = { schema: 1, ...outcome, baseline: file, recorded, directory: root };
   sendResult(control, json, outcomeText(outcome));
-  return { exit, json };
+  return { exit: outcome.exit, json };
 }
 
 function buildBaselineManifest(template: VariantRunOptions, startedAt: Date): Promise<Manifest> {
@@ -194,10 +202,10 @@ function buildBaselineManifest(template: VariantRunOptions, startedAt: Date): Pr
   });
 }
 
-function describeSavedBaseline(file: string, count: number): string {
+function describeSavedBaseline(file: string, count: number): readonly string[] {
   const next =
     count < ROBUST_SAMPLES_MIN
       ? `warning: a comparison needs ${ROBUST_SAMPLES_MIN} runs and would end with exit code 5; repeat with --update-baseline and a longer --max-time`
       : 'run the same command again to compare with this baseline';
-  return `recorded ${plural(count, 'run')} as the baseline for this machine type: ${file}\n${next}\n`;
+  return [`recorded ${plural(count, 'run')} as the baseline for this machine type: ${file}`, next];
 }

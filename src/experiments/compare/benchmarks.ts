@@ -261,6 +261,7 @@ async function listRepetitions(
       countsByLoad: new Map(groups.map(({ name, repetitions }) => [name, repetitions[i]])),
       setup: record.manifest && describeRunLoad(record.manifest),
       program: formatProgram({ target: json.target, program: json.program ?? null }),
+      ...(json.plantedBug !== null && { plantedBug: json.plantedBug }),
     };
   });
 }

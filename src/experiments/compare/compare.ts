@@ -1,5 +1,5 @@
 import { access, constants, stat } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import {
   type ComparisonResult,
   describeErrorRegression,
@@ -8,12 +8,11 @@ import {
 import { runsOfVariant } from './comparison-report.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
 import { createComparisonDir, createStoredComparisonDir } from '../../results/run-dir.ts';
-import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
+import { writeAtomically } from '../../results/atomic-file.ts';
 import { EXIT, interruptExit } from '../../lib/exit-codes.ts';
 import { refuseDataLossInSeries } from '../guards/data-loss.ts';
 import { sendRemainingKeys, sendSeriesWrites } from '../guards/footprint.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { UserError } from '../../lib/user-error.ts';
 import { parseDurationFlag, parsePercentage } from '../../plan/flags/flag-values.ts';
 import {
   decideOutcome,
@@ -21,10 +20,8 @@ import {
   listInterruptFailures,
   type OverallOutcome,
 } from '../outcome/outcome.ts';
-import { publishReports, outcomeJunit } from '../outcome/publish.ts';
-import { appendToJobSummary } from '../run/save.ts';
 import { locateProgram } from '../run/tested-program.ts';
-import { buildComparisonDocument, type ComparisonDocument } from './document.ts';
+import { buildComparisonDocument } from './document.ts';
 import { formatComparisonMarkdown, formatComparisonText, describeComparisonPlan } from './text.ts';
 import { runPairsUntilConclusive, type ComparisonOptions } from './pairs.ts';
 import { planComparison, type CompareFlags } from './plan.ts';
@@ -35,7 +32,6 @@ import { planWithBaseline, recordBaseline } from './baseline.ts';
 import { compareDirectories } from './directories.ts';
 import { errorMessage, shellQuote } from '../../lib/text.ts';
 import { classifyComparison, describeMetricComparison } from './answer.ts';
-import { markFinished } from '../outcome/unfinished.ts';
 import {
   type ExperimentControl,
   type ExperimentResult,
@@ -44,6 +40,13 @@ import {
   wrapped,
 } from '../control.ts';
 import { randomSeed } from '../../plan/inputs.ts';
+import { outcomeJunit } from '../outcome/render.ts';
+import {
+  publishResult,
+  saveResult,
+  type Publication,
+  type ResultReports,
+} from '../outcome/publish.ts';
 
 /**
  * Implements `gong compare`: measures pairs of runs of two variants until the result is conclusive, or
@@ -114,33 +117,27 @@ async function runComparison(
   const result = {
     ...(await runPairsUntilConclusive(series, options, { seed, root, folders })),
     warnings: listVariantWarnings(plan.variants),
+    seed,
   };
   const outcome = decideComparisonOutcome(result, [
     ...problems,
     ...listInterruptFailures(interruptExit(control.signal)),
   ]);
-  const document = buildComparisonDocument(result, { directory: root, outcome });
   const command = ['npx', 'gong', ...argv].map(shellQuote).join(' ');
   const startedAt = result.runs.at(-1)?.startedAt ?? undefined;
-  const save = (name: string, text: string): Promise<void> =>
-    writeAtomically(join(root, name), text);
+  const published = await publishResult(control, {
+    ...prepareComparison(result, outcome, flags, command),
+    save: (final) =>
+      saveComparison(root, result, final, command, {
+        'runs.csv': formatRunsCsv(result.names, plan.metrics, result.runs),
+        'junit.xml': outcomeJunit(final, { command: 'compare', startedAt }),
+      }),
+  });
+  const sent = sendComparison(control, result, published.outcome, root);
+  sendRemainingKeys(control, [base.config, other.config], root);
   const files = 'comparison.html, comparison.md, junit.xml, runs.csv';
-  const exit = await publishReports(control, outcome, [
-    async () => {
-      await writeJson(join(root, 'comparison.json'), document);
-      await save('comparison.md', formatComparisonMarkdown(result, outcome, command));
-      await save('comparison.html', await renderComparisonPage(document, root));
-      control.onEvent({ type: 'page', file: join(root, 'comparison.html') });
-      await save('runs.csv', formatRunsCsv(result.names, plan.metrics, result.runs));
-      await save('junit.xml', outcomeJunit(outcome, { command: 'compare', startedAt }));
-      await markFinished(root);
-    },
-    () => sendComparison(control, result, document, flags),
-    () => appendToJobSummary(join(root, 'comparison.md')),
-    () => sendRemainingKeys(control, [base.config, other.config], root),
-    () => sendNote(control, `runs and reports (${files}): ${root}\n`),
-  ]);
-  return { exit, json: document };
+  sendNote(control, `runs and reports (${files}): ${root}\n`);
+  return sent;
 }
 
 /** The comparison only reads its inputs, so a read-only results directory costs only the page. */
@@ -149,41 +146,60 @@ async function reportStoredRuns(
   flags: CompareFlags,
   control: ExperimentControl,
 ): Promise<ExperimentResult> {
-  const outcome = decideComparisonOutcome(result, []);
-  let directory: string | null = null;
-  let note = '';
-  try {
-    if (flags.dryRun !== true) {
-      const root = await createStoredComparisonDir(flags.resultsDir, new Date());
-      const document = buildComparisonDocument(result, { directory: root, outcome });
-      await writeJson(join(root, 'comparison.json'), document);
-      const page = join(root, 'comparison.html');
-      await writeAtomically(page, await renderComparisonPage(document, root));
-      control.onEvent({ type: 'page', file: page });
-      [directory, note] = [root, `page: ${page}\n`];
-    }
-  } catch (error) {
-    if (!(error instanceof UserError)) throw error;
-    note = `warning: comparison.html was not written: ${error.message}: ${error.why}\n`;
-  }
-  const document = buildComparisonDocument(result, { directory, outcome });
-  const exit = await publishReports(control, outcome, [
-    () => sendComparison(control, result, document, flags),
-    () => sendNote(control, note),
-  ]);
-  return { exit, json: document };
+  const save = async (outcome: OverallOutcome): Promise<string> =>
+    saveComparison(await createStoredComparisonDir(flags.resultsDir, new Date()), result, outcome);
+  const { outcome, page } = await publishResult(control, {
+    ...prepareComparison(result, decideComparisonOutcome(result, []), flags),
+    save: flags.dryRun === true ? undefined : save,
+    isSavingOptional: true,
+  });
+  const sent = sendComparison(control, result, outcome, page === undefined ? null : dirname(page));
+  if (page !== undefined) sendNote(control, `page: ${page}\n`);
+  return sent;
 }
 
-async function sendComparison(
+function prepareComparison(
+  result: ComparisonResult,
+  outcome: OverallOutcome,
+  { markdown: file }: CompareFlags,
+  command?: string,
+): Publication<OverallOutcome> {
+  const writeMarkdown = async (): Promise<void> => {
+    if (file !== undefined)
+      await writeAtomically(file, formatComparisonMarkdown(result, outcome, undefined));
+  };
+  return {
+    outcome,
+    markdown: (final) => formatComparisonMarkdown(result, final, command),
+    before: [writeMarkdown],
+  };
+}
+
+function saveComparison(
+  directory: string,
+  result: ComparisonResult,
+  outcome: OverallOutcome,
+  command?: string,
+  others: ResultReports['others'] = {},
+): Promise<string> {
+  const json = buildComparisonDocument(result, { directory, outcome });
+  return saveResult(directory, 'comparison', {
+    json,
+    markdown: formatComparisonMarkdown(result, outcome, command),
+    page: () => renderComparisonPage(json, directory),
+    others,
+  });
+}
+
+function sendComparison(
   control: ExperimentControl,
   result: ComparisonResult,
-  document: ComparisonDocument,
-  flags: CompareFlags,
-): Promise<void> {
-  sendResult(control, document, wrapped(formatComparisonText(result, document)));
-  if (flags.markdown !== undefined) {
-    await writeAtomically(flags.markdown, formatComparisonMarkdown(result, document, undefined));
-  }
+  outcome: OverallOutcome,
+  directory: string | null,
+): ExperimentResult {
+  const json = buildComparisonDocument(result, { directory, outcome });
+  sendResult(control, json, wrapped(formatComparisonText(result, json)));
+  return { exit: outcome.exit, json };
 }
 
 /** Creates the directory of an output file, so that a bad path fails before the runs. */

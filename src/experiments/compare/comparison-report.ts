@@ -12,6 +12,7 @@ import { type MetricDefinition, metricFloor } from './metrics.ts';
 import { estimateValues, type ValueEstimates } from './estimates.ts';
 import type { Drift } from '../../analysis/statistics/drift.ts';
 import type { ThroughputLimit } from '../../analysis/statistics/load-measurement.ts';
+import { listSubjectLines } from '../../report/subject-facts.ts';
 
 /** One run of a comparison or sweep: a row of `runs.csv`. */
 export interface MeasuredRun {
@@ -33,6 +34,8 @@ export interface MeasuredRun {
   readonly excused?: readonly { readonly kind: AnomalyKind; readonly count: number }[];
   readonly operations?: OperationCounts | null;
   readonly program?: string | null;
+  /** Present only if the run had one. */
+  readonly plantedBug?: string | undefined;
   /** Present for a simultaneous run: whether its throughput had settled when the warm-up ended. */
   readonly hasSettled?: boolean;
   readonly setup?: RunLoad | undefined;
@@ -64,6 +67,19 @@ export function hasMetricValues({ values }: MeasuredRun): boolean {
 
 export function listTestedPrograms(runs: readonly MeasuredRun[]): readonly string[] {
   return [...new Set(runs.flatMap(({ program }) => program ?? []))];
+}
+
+/** States what the runs have tested. Their round-trip times are part of the load. */
+export function describeTestedSubjects(
+  runs: readonly MeasuredRun[],
+  seed?: string,
+): readonly string[] {
+  const lines = runs.flatMap(({ program, plantedBug }) =>
+    typeof program === 'string'
+      ? listSubjectLines({ target: program, program, plantedBug, seed })
+      : [],
+  );
+  return [...new Set(lines)];
 }
 
 export interface MetricComparison extends ValueEstimates {

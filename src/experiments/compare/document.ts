@@ -23,6 +23,7 @@ import type { MetricDefinition } from './metrics.ts';
 import type { OverallOutcome } from '../outcome/outcome.ts';
 import type { ValueEstimates } from './estimates.ts';
 import { listLoadLines } from './load-text.ts';
+import { capitalize } from '../../lib/text.ts';
 
 export const COMPARISON_SCHEMA_VERSION = 1;
 
@@ -92,7 +93,7 @@ export function buildComparisonDocument(
     directory: options.directory,
     ...options.outcome,
     sentence: describeResult(result).headline,
-    headline: startsWithName ? verdict : verdict.charAt(0).toUpperCase() + verdict.slice(1),
+    headline: startsWithName ? verdict : capitalize(verdict),
     decision: describeDecision(result),
     setup: listLoadLines(names, runs),
     details: listDetailLines(result),

@@ -13,6 +13,7 @@ import {
 } from './comparison-report.ts';
 import { BUSY_CONNECTIONS_WARNING } from '../bench/text.ts';
 import { meanEmptyReadShare } from './correctness.ts';
+import { describeRoundTrips } from '../../report/subject-facts.ts';
 
 export type RecordedLoad = Pick<
   Manifest,
@@ -39,7 +40,7 @@ export function describeRunLoad(run: RecordedLoad): RunLoad {
       ? 'no faults'
       : `faults ${[...new Set(plan.map(({ kind }) => kind))].toSorted().join(' and ')}`,
     plural(nodes, 'node'),
-    ...(run.rtt === undefined ? [] : [`round trips ${run.rtt}`]),
+    ...(run.rtt === undefined ? [] : [describeRoundTrips(run.rtt)]),
   ];
   return {
     load: parts.join(', '),

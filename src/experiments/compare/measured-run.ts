@@ -74,6 +74,7 @@ export async function readMeasuredRun(
     excused,
     operations: isComplete ? countOperations(record, figures) : null,
     program: manifest === undefined ? null : formatProgram(manifest),
+    ...(manifest?.plantedBug !== undefined && { plantedBug: manifest.plantedBug }),
     ...(statistics?.warmUp && { hasSettled: statistics.warmUp.hasSettled }),
     ...(record.faults.some(isUnfinishedFailover) && { hasUnfinishedFailover: true }),
     setup: manifest && describeRunLoad(manifest),

@@ -12,8 +12,8 @@ import {
   type MetricComparisonSet,
   type MeasuredRun,
   type MetricComparison,
-  listTestedPrograms,
   runsOfVariant,
+  describeTestedSubjects,
 } from './comparison-report.ts';
 import {
   countViolations,
@@ -61,6 +61,8 @@ export interface ComparisonResult {
   /** The mean duration of a pair; undefined if no pair was run. */
   readonly pairNs: number | undefined;
   readonly warnings?: readonly string[];
+  /** The seed from which those of the pairs derive. Absent if stored runs are compared. */
+  readonly seed?: string;
 }
 
 export function describeResult(result: ComparisonResult): {
@@ -79,7 +81,12 @@ export function describeResult(result: ComparisonResult): {
       const text = describe(variant);
       return text === undefined || text === '' ? [] : [`${name}: ${text}`];
     });
-  const programs = listTestedPrograms(runs);
+  const subjectsOf = (variant: number): readonly string[] =>
+    describeTestedSubjects(runsOfVariant(runs, variant), result.seed);
+  const subjects = describeTestedSubjects(runs, result.seed);
+  const isShared = [0, 1]
+    .map(subjectsOf)
+    .every(({ length }) => [0, subjects.length].includes(length));
   return {
     headline: `${other} against ${base}: ${describeVerdict(result)}`,
     ending: describeStopReason(result),
@@ -89,10 +96,7 @@ export function describeResult(result: ComparisonResult): {
     errors: perVariant((variant) =>
       formatErrorSummary(sumOperations(runsOfVariant(runs, variant))),
     ),
-    programs: (programs.length > 1
-      ? perVariant((variant) => listTestedPrograms(runsOfVariant(runs, variant)).join('; '))
-      : programs
-    ).map((program) => `tested ${program}`),
+    programs: isShared ? subjects : perVariant((variant) => subjectsOf(variant).join('; ')),
   };
 }
 

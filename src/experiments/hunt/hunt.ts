@@ -131,6 +131,7 @@ class Hunt {
   readonly #runs: SearchRun[] = [];
   readonly #evidence: HuntEvidence;
   #directory: string | undefined;
+  #program: HuntResult['program'];
   #lastProblem: EndedTrial | undefined;
   /** The last trial without a result that has ended while the store was not serving. */
   #outage:
@@ -196,6 +197,7 @@ class Hunt {
       startedAt: this.#startedAt,
       seed,
       target: space.base.system.target.name,
+      ...(this.#program && { program: this.#program }),
       plantedBug: defect ?? null,
       set: this.#request.options.set ?? [],
       ...(space.base.system.roundTrips && { rtt: space.base.system.roundTrips.description }),
@@ -385,6 +387,8 @@ class Hunt {
     const type = classifyRunExit(result.exit);
     const scenarios = judgeScenarios(trial, result.record);
     const loads = listTrialLoads(trial, result);
+    if (typeof this.#program?.version !== 'string')
+      this.#program = result.record?.manifest?.program ?? this.#program;
     this.#trialLog.push({
       number,
       load: (loads.find(({ exit }) => exit === result.exit) ?? loads[0])?.load ?? '',

@@ -1,8 +1,8 @@
 import path from 'node:path';
 import { formatDuration } from '../../lib/duration.ts';
 import { EXIT, worstExit } from '../../lib/exit-codes.ts';
-import { formatRoundTrips, formatSettings } from '../../report/command-line.ts';
-import { escapedHtml, type SafeHtml } from '../../report/html/html.ts';
+import { formatSettings } from '../../report/command-line.ts';
+import { escapedHtml } from '../../report/html/html.ts';
 import {
   formatUtcMinute,
   GRID_COLUMNS_MAX,
@@ -13,15 +13,9 @@ import {
   renderResultGrid,
   type ResultGrid,
 } from '../../report/html/result-grid.ts';
-import {
-  renderFindingBox,
-  renderLink,
-  renderResultPage,
-  renderTable,
-} from '../../report/html/result-page.ts';
-import type { Markup } from '../../report/result-page.ts';
+import { renderLink, renderResultPage, renderTable } from '../../report/html/result-page.ts';
+import type { Markup, Block, ResultPage } from '../../report/result-page.ts';
 import { toneOfExit } from '../../report/text/exit.ts';
-import { describePlantedBug } from '../../results/planted-bug.ts';
 import { outcomeBlock } from '../outcome/render.ts';
 import { formatSeconds } from '../run/text.ts';
 import { renderCoverage } from './coverage.ts';
@@ -42,13 +36,24 @@ import {
   listLoads,
 } from './text.ts';
 import { buildTestedTable } from './tested-table.ts';
+import { formatPageAsMarkdown } from '../../report/text/result-page.ts';
+import { listSubjectLines } from '../../report/subject-facts.ts';
 
 /** @throws UserError (`usage`, GONG-E294) if `hunt.json` cannot be read */
 export async function renderStoredHuntPage(directory: string): Promise<string> {
   const hunt = readHunt(directory);
-  const { result } = hunt;
-  const { target, exit, seed, startedAt, plantedBug, failoverNs, findings, trialLog } = result;
-  const grid = buildHuntGrid(hunt, readEarlierHunts(hunt, GRID_COLUMNS_MAX - 1));
+  return renderResultPage(buildHuntPage(hunt, readEarlierHunts(hunt, GRID_COLUMNS_MAX - 1)));
+}
+
+export function huntMarkdown(result: HuntResult): string {
+  // Markdown shows neither the earlier hunts nor links.
+  return formatPageAsMarkdown(buildHuntPage({ directory: '.', result }, []));
+}
+
+function buildHuntPage(hunt: StoredHunt, earlier: readonly StoredHunt[]): ResultPage {
+  const { directory, result } = hunt;
+  const { target, exit, startedAt, failoverNs, findings, trialLog } = result;
+  const grid = buildHuntGrid(hunt, earlier);
   const coverage = trialLog.map((trial) => ({
     ...trial,
     subject: listLoads(trial)
@@ -56,24 +61,24 @@ export async function renderStoredHuntPage(directory: string): Promise<string> {
       .join(', '),
   }));
   const failover = failoverNs === null ? '' : `; failover in ${formatDuration(failoverNs)}`;
-  return renderResultPage({
+  return {
     headline: `Hunt in ${target}: ${describeHuntOutcome(result)}`,
     tone: toneOfExit(exit),
     summary: `${describeTrialCounts(result.trials)} in ${formatSeconds(result.searchNs)}; exit ${exit}, ${result.meaning}.`,
     facts: [
-      plantedBug === null ? undefined : describePlantedBug(plantedBug),
-      `Started ${formatUtcMinute(startedAt)} UTC with seed ${seed}${formatSettings(result.set)}${formatRoundTrips(result)}${failover}.`,
+      ...listSubjectLines(result),
+      `Started ${formatUtcMinute(startedAt)} UTC${formatSettings(result.set)}${failover}.`,
     ],
     sections: [
       {
         id: 'findings',
         title: 'Findings',
         content: [
-          ...findings.map((finding) => renderFinding(finding, directory)),
+          ...findings.map((finding) => buildFinding(finding, directory)),
           outcomeBlock(result),
         ],
       },
-      { id: 'problems', title: 'Problems', content: renderProblems(hunt) },
+      { id: 'problems', title: 'Problems', content: buildProblems(hunt) },
       { id: 'grid', title: 'Combinations by date', content: [renderResultGrid(grid, 'trial')] },
       {
         id: 'coverage',
@@ -86,30 +91,37 @@ export async function renderStoredHuntPage(directory: string): Promise<string> {
       },
       { id: 'trials', title: 'Trials', content: [renderTrials(hunt)] },
     ],
-  });
+  };
 }
 
-function renderFinding(finding: HuntFinding, folder: string): SafeHtml {
-  return renderFindingBox('bad', finding.name, [
+function buildFinding(finding: HuntFinding, folder: string): Block {
+  const content: readonly Block[] = [
     ...buildFindingContent(finding, linkToRun(folder, finding.directory)),
     'This command replays the finding:',
     { type: 'command', command: finding.command },
-  ]);
+  ];
+  return { type: 'finding', tone: 'bad', title: finding.name, content };
 }
 
-function renderProblems({ directory, result }: StoredHunt): readonly Markup[] {
+function buildProblems({ directory, result }: StoredHunt): readonly Block[] {
   const { warning, lastProblem } = result;
   const href = linkToRun(directory, lastProblem?.directory);
+  const box = (title: string, content: readonly Block[]): Block => ({
+    type: 'finding',
+    tone: 'doubt',
+    title,
+    content,
+  });
   return [
     warning === null
       ? undefined
-      : renderFindingBox('doubt', 'Protocol warning', [
+      : box('Protocol warning', [
           warning,
           'The warning is not a finding, because the target does not declare the Raft protocol.',
         ]),
     lastProblem === null
       ? undefined
-      : renderFindingBox('doubt', 'Last inconclusive trial', [
+      : box('Last inconclusive trial', [
           lastProblem.why,
           href && renderLink('Report of the trial', href),
         ]),

@@ -13,6 +13,7 @@ import {
 } from '../outcome/outcome.ts';
 import { type SearchRun, tolerateInconclusiveRuns } from '../outcome/run-class.ts';
 import type { FailureKind } from '../../results/finding.ts';
+import type { TestedProgram } from '../../results/program.ts';
 
 export const HUNT_SCHEMA_VERSION = 1;
 
@@ -129,6 +130,8 @@ export interface HuntResult extends OverallOutcome {
   readonly startedAt: string;
   readonly seed: string;
   readonly target: string;
+  /** The program of the first trial that reported a version. Absent in older results. */
+  readonly program?: TestedProgram;
   readonly plantedBug: string | null;
   /** The values of `--set`. Absent in older results. */
   readonly set?: readonly string[];

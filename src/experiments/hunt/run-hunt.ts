@@ -7,7 +7,6 @@ import { sendRemainingKeys } from '../guards/footprint.ts';
 import { parseDurationFlag, parseIntegerFlag } from '../../plan/flags/flag-values.ts';
 import { INTERRUPT_MESSAGE } from '../run/run.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { formatErrorForTerminal } from '../../lib/failure-message.ts';
 import { describeHuntPlan, describeHuntResult, HuntProgressView } from './terminal.ts';
 import type { HuntResult } from './result.ts';
 import {
@@ -24,6 +23,8 @@ import {
   type RunFlags,
 } from '../../lib/options/values.ts';
 import { randomSeed } from '../../plan/inputs.ts';
+import { publishResult } from '../outcome/publish.ts';
+import { huntMarkdown } from './page.ts';
 
 export interface HuntFlags extends Omit<RunFlags, 'nemesis'> {
   readonly nemesis?: string;
@@ -86,17 +87,15 @@ export async function runHuntCommand(
   });
   observer[Symbol.dispose]();
   sendResult(control, result, (stream) => describeHuntResult(result, stream));
-  try {
-    const file = await saveHunt(
-      result,
-      directory ?? (await createHuntDirectory(result, resultsDir)),
-    );
-    control.onEvent({ type: 'page', file });
-    sendNote(control, `\npage: ${file}\n`);
-  } catch (error) {
+  const { page } = await publishResult(control, {
+    outcome: result,
+    markdown: huntMarkdown,
+    save: async () =>
+      saveHunt(result, directory ?? (await createHuntDirectory(result, resultsDir))),
     // The result is already sent, so a page that cannot be written does not change the exit code.
-    sendNote(control, `\nwarning: the page was not written\n${formatErrorForTerminal(error)}`);
-  }
+    isSavingOptional: true,
+  });
+  if (page !== undefined) sendNote(control, `\npage: ${page}\n`);
   if (directory !== undefined) sendRemainingKeys(control, [space.base], directory);
   sendNote(control, `exit ${result.exit} (${result.meaning})   seed ${seed}\n`);
   return { exit: result.exit, json: result };

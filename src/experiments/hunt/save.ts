@@ -5,23 +5,23 @@ import path from 'node:path';
 import { shellQuote } from '../../lib/text.ts';
 import { type LoadedRunDirectory, readRunRecord } from '../../report/index.ts';
 import { regenerateReports } from '../../report/write.ts';
-import { writeAtomically, writeJson } from '../../results/atomic-file.ts';
+import { writeJson } from '../../results/atomic-file.ts';
 import { readManifest, writeManifest } from '../../results/manifest.ts';
 import { createDiscardableRunDir, createUniqueDirectory } from '../../results/run-dir.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { readDefaultSettings } from '../run/recorded-settings.ts';
 import { TRIAL_FILE_NAME } from '../../plan/replay-file.ts';
-import { renderStoredHuntPage } from './page.ts';
+import { renderStoredHuntPage, huntMarkdown } from './page.ts';
 import { MEASUREMENT_RUNS } from './reproduce.ts';
 import type { Reproduction } from './shrink.ts';
 import type { HuntResult } from './result.ts';
-import { HUNT_FILE, HUNT_PAGE_FILE, HUNTS_DIRECTORY } from './stored.ts';
+import { HUNTS_DIRECTORY } from './stored.ts';
 import { toReplayFile, type Trial } from './trial.ts';
-import { markFinished } from '../outcome/unfinished.ts';
 import { pickOptions } from '../../lib/options/values.ts';
 import { optionsToArgs } from '../../lib/options/command-line.ts';
 import { runPaths } from '../../results/paths.ts';
 import type { FindingIdentity } from '../../results/finding.ts';
+import { saveResult } from '../outcome/publish.ts';
 
 /** Returns the arguments of `gong` that replay a file. A planted bug is never part of the file. */
 function replayArgs(file: string, defect: string | undefined): readonly string[] {
@@ -140,14 +140,14 @@ export function createHuntDirectory(
 }
 
 /**
- * Writes `hunt.json` and the page, and returns the path of the page.
+ * Writes `hunt.json`, the summary and the page, and returns the path of the page.
  *
  * @throws UserError (`infrastructure`, GONG-E041)
  */
-export async function saveHunt(result: HuntResult, directory: string): Promise<string> {
-  await writeJson(path.join(directory, HUNT_FILE), result);
-  await markFinished(directory);
-  const page = path.join(directory, HUNT_PAGE_FILE);
-  await writeAtomically(page, await renderStoredHuntPage(directory));
-  return page;
+export function saveHunt(result: HuntResult, directory: string): Promise<string> {
+  return saveResult(directory, 'hunt', {
+    json: result,
+    markdown: huntMarkdown(result),
+    page: () => renderStoredHuntPage(directory),
+  });
 }

@@ -2,14 +2,14 @@ import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { RESULT_PAGES } from '../../results/paths.ts';
+import { RESULT_PAGES, RESULT_FILES } from '../../results/paths.ts';
 import { readStoredResult } from '../../results/stored-result.ts';
 import { HUNT_SCHEMA_VERSION, type HuntResult } from './result.ts';
 import { TURN_RECORD_SCHEMA } from './turn-record-schema.ts';
 
 /** Each hunt has a directory in `results/hunts`. The runs of its findings are in `results/hunt`. */
 export const HUNTS_DIRECTORY = 'hunts';
-export const HUNT_FILE = 'hunt.json';
+export const HUNT_FILE: string = RESULT_FILES.hunt.json;
 export const HUNT_PAGE_FILE: string = RESULT_PAGES.hunt;
 
 /** Checks the fields that the pages of other hunts and the listings rely on. */

@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { isDirectory, listDirectoryEntries } from '../../lib/directories.ts';
 import { findShards } from '../../results/find-shards.ts';
-import { RESULT_PAGES } from '../../results/paths.ts';
+import { RESULT_PAGES, RESULT_FILES } from '../../results/paths.ts';
 import { readLogLines } from './log.ts';
 
-export const RESULT_FILE = 'night.json';
+export const RESULT_FILE: string = RESULT_FILES.nightly.json;
 export const PAGE_FILE: string = RESULT_PAGES.nightly;
 export const LOG_FILE = 'log.jsonl';
 export const NIGHTLY_RUNS_DIRECTORY = 'nights';

@@ -7,18 +7,17 @@ import { formatDigest } from './digest.ts';
 import type { NightlyRunJob } from './job.ts';
 import { mergeShards } from './merge-shards.ts';
 import type { NightlyResult } from './result.ts';
+import { recordEvents } from '../../dev/testing/events.ts';
 
 const LOST = { finding: 'store: lost (register)', kind: 'lost-write' } as const;
 const TWICE = { finding: 'store: twice (counter)', kind: 'duplicate' } as const;
 const LOG = 'nights/log.jsonl';
 
 beforeEach(() => {
-  vi.stubEnv('GITHUB_STEP_SUMMARY', '');
   vi.useFakeTimers({ toFake: ['Date'], now: new Date('2027-01-01T02:00:00Z') });
 });
 afterEach(() => {
   vi.useRealTimers();
-  vi.unstubAllEnvs();
 });
 
 /** Each night runs a day after the previous one, in a new directory that has only the log. */
@@ -177,7 +176,7 @@ test('shards start at different places, and the merged log has the turns and the
   const at = (name: string) => path.join(project.root, name);
   await runScriptedNight(at('parts/1'), { budgetS: 30, shard: [1, 2] });
   await runScriptedNight(at('parts/2'), { budgetS: 30, shard: [2, 2], found: [LOST] });
-  const { result } = await mergeShards([at('parts')], { resultsDir: at('all') });
+  const { result } = await mergeShards([at('parts')], { resultsDir: at('all') }, recordEvents());
   expect([listTested(result), listStates(result)]).toEqual([['a', 'c'], [`new ${LOST.finding}`]]);
   vi.setSystemTime(Date.now() + 86_400_000);
   const next = await runScriptedNight(at('all'), { budgetS: 40, recurs: () => true });

@@ -34,14 +34,16 @@ async function runSuite(
   };
   project.writeJson('known.json', suite.known);
   project.writeJson('gong.config.json', { suites: { nightly } });
-  const env = { ...process.env, GITHUB_STEP_SUMMARY: '' };
+  const env = { ...process.env, GITHUB_STEP_SUMMARY: 'job.md' };
   const child = spawn(process.execPath, [GONG, 'nightly', '--json'], { cwd: project.root, env });
   let done = 0;
   createInterface({ input: child.stderr }).on('line', (line) => {
     if (line.startsWith('  exit ') && ++done === runs) child.kill('SIGINT');
   });
   const [stdout] = await Promise.all([text(child.stdout), once(child, 'close')]);
-  return JSON.parse(stdout) as NightlyResult;
+  const night = JSON.parse(stdout) as NightlyResult;
+  expect(project.read('job.md')).toBe(project.read(`results/nights/${night.night}/summary.md`));
+  return night;
 }
 
 test.concurrent(

@@ -15,6 +15,7 @@ import { NightlyLog, type LoggedRun } from './log.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { mergeShards } from './merge-shards.ts';
 import type { MergeableNightlyResult } from './result.ts';
+import { recordEvents } from '../../dev/testing/events.ts';
 
 const ENTRY_POINT = path.join(import.meta.dirname, '../../cli/gong.mjs');
 const COMBINATIONS = ['a', 'b', 'c', 'd'];
@@ -157,7 +158,7 @@ function createShards(name: string, logged: readonly Partial<LoggedRun>[] = [{}]
 
 async function mergeAndRead(directories: readonly string[], force: boolean = false) {
   const resultsDir = mkdtempSync(path.join(scratch, 'merged-'));
-  const { result } = await mergeShards(directories, { resultsDir, force });
+  const { result } = await mergeShards(directories, { resultsDir, force }, recordEvents());
   return { ...result, texts: result.reasons.map(({ subject, text }) => `${subject}: ${text}`) };
 }
 
@@ -176,13 +177,13 @@ function beginNightlyRun(
 
 test('shards are found at any depth, also beside the output of an earlier merge', async () => {
   const root = createShards('depth');
-  await mergeShards([root], { resultsDir: path.join(root, 'results') });
+  await mergeShards([root], { resultsDir: path.join(root, 'results') }, recordEvents());
   expect(await mergeAndRead([root])).toMatchObject({ exit: 0, reasons: [] });
 });
 
 test('an earlier merge into the directory of the shards does not hide them', async () => {
   const root = createShards('in-place');
-  await mergeShards([root], { resultsDir: root });
+  await mergeShards([root], { resultsDir: root }, recordEvents());
   rmSync(path.join(root, 'gong-2'), { recursive: true });
   expect((await mergeAndRead([root])).texts).toEqual([
     expect.stringContaining('shard 2/4 is missing'),
@@ -200,7 +201,7 @@ test('a single artifact that was unpacked into the directory is one shard of fou
 test('a machine that has only the previous merged log counts as a missing shard', async () => {
   const root = createShards('cached');
   const resultsDir = path.join(scratch, 'cache');
-  await mergeShards([root], { resultsDir });
+  await mergeShards([root], { resultsDir }, recordEvents());
   rmSync(path.join(root, 'gong-2'), { recursive: true });
   cpSync(path.join(resultsDir, 'nights/log.jsonl'), path.join(root, 'gong-2/nights/log.jsonl'));
   expect((await mergeAndRead([root])).texts).toEqual([

@@ -7,7 +7,6 @@ import { type ShardMergeEntry, NightlyLog, readLogLines } from './log.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { appendToJobSummary } from '../run/save.ts';
 import {
   findNightlyRuns,
   LOG_FILE,
@@ -21,8 +20,9 @@ import { joinShards, formatShard } from './join-shards.ts';
 import { addFailureReasons, makeInfraFailureReason } from '../outcome/outcome.ts';
 import type { NightlyFinding, MergeableNightlyResult } from './result.ts';
 import { noNightlyRunError, readShard, type LoadedShardResult } from './read-shard.ts';
-import { type SavedNightlyRun, saveNightlyReports } from './save.ts';
+import { type SavedNightlyRun, publishNightlyRun } from './save.ts';
 import { makeDirectory } from '../../report/failure/files.ts';
+import type { ExperimentControl } from '../control.ts';
 
 /** The shards of one nightly run start within this time, which is half of a daily period. */
 const SHARD_START_WINDOW_MS = 12 * 3600 * 1000;
@@ -51,6 +51,7 @@ export function findFirstNightlyRun(directory: string): string | undefined {
 export async function mergeShards(
   directories: readonly string[],
   { resultsDir, force = false, suite }: MergeOptions,
+  control: ExperimentControl,
 ): Promise<SavedNightlyRun> {
   const nights = path.join(resultsDir, NIGHTLY_RUNS_DIRECTORY);
   const sources = findShardLocations(directories);
@@ -83,9 +84,7 @@ export async function mergeShards(
   const log = new NightlyLog(path.join(nights, LOG_FILE));
   log.importLogs(shards.map((shard) => path.join(shard.folder, '..', LOG_FILE)));
   log.add({ type: 'merged', night, shards: names });
-  await saveNightlyReports(folder, result, log);
-  await appendToJobSummary(path.join(folder, 'summary.md'));
-  return { folder, result };
+  return publishNightlyRun(control, { folder, result }, log);
 }
 
 function findShardLocations(directories: readonly string[]): readonly NightlyRunLocation[] {

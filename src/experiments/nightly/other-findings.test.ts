@@ -1,34 +1,34 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import type { RunJson } from '../../report/json.ts';
 import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
 import { readRunLogFields } from './run-facts.ts';
 import { startOrResumeNightly } from './run-nightly.ts';
+import { recordEvents } from '../../dev/testing/events.ts';
 
 test('a violation in the repeats of a crash is a finding of its own, and decides the exit code', async () => {
-  vi.stubEnv('GITHUB_STEP_SUMMARY', '');
-  onTestFinished(() => void vi.unstubAllEnvs());
   using project = new ScratchProject();
   using crashed = await createSampleRunDirectory({ outcome: { exit: 6 } });
   using stale = await createSampleRunDirectory({ isStale: true });
   const combinations = [{ id: 'a', target: 'store', options: { workload: 'kv', duration: '1s' } }];
-  const { folder, result } = await startOrResumeNightly({
-    suite: { name: 's', file: undefined, budgetNs: 400e9, combinations, skipped: [] },
-    shard: { index: 1, count: 1 },
-    resultsDir: project.root,
-    seed: undefined,
-    retentionMs: Infinity,
-    versionOf: () => 'v',
-    runJob: async (job) => {
-      const [exit, { paths }] = job.purpose === 'search' ? [6, crashed] : [1, stale];
-      const run = { exit, result: { directory: paths.root } as RunJson, errors: [], seconds: 10 };
-      return { facts: await readRunLogFields(job, run), seconds: 10 };
+  const { folder, result } = await startOrResumeNightly(
+    {
+      suite: { name: 's', file: undefined, budgetNs: 400e9, combinations, skipped: [] },
+      shard: { index: 1, count: 1 },
+      resultsDir: project.root,
+      seed: undefined,
+      retentionMs: Infinity,
+      versionOf: () => 'v',
+      runJob: async (job) => {
+        const [exit, { paths }] = job.purpose === 'search' ? [6, crashed] : [1, stale];
+        const run = { exit, result: { directory: paths.root } as RunJson, errors: [], seconds: 10 };
+        return { facts: await readRunLogFields(job, run), seconds: 10 };
+      },
     },
-    signal: new AbortController().signal,
-    report: () => {},
-  });
+    recordEvents(),
+  );
   const name = 'store: not linearizable (kv, stale-or-lost)';
   expect(result).toMatchObject({
     exit: 1,

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import fc from 'fast-check';
-import { beforeAll, expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { propertyTestRuns } from '../../../checker/testing/runs.ts';
 import type { Combination } from './combinations.ts';
 import { escapeMarkdown } from '../../report/markdown.ts';
@@ -61,11 +61,6 @@ interface FinishedRun {
   readonly exit: number | null;
   readonly isExcused: boolean;
 }
-
-beforeAll(() => {
-  vi.stubEnv('GITHUB_STEP_SUMMARY', '');
-  return () => void vi.unstubAllEnvs();
-});
 
 class Killed extends Error {}
 
@@ -133,17 +128,18 @@ async function runMachine(
       return { facts, seconds: RUN_SECONDS };
     };
     const budgetNs = budgetRuns * RUN_SECONDS * 1e9;
-    const saved = await startOrResumeNightly({
-      suite: { name: 's', file: undefined, budgetNs, combinations: COMBINATIONS, skipped: [] },
-      shard,
-      resultsDir,
-      runJob,
-      signal,
-      seed: undefined,
-      retentionMs: Infinity,
-      versionOf: () => 'v',
-      report: () => {},
-    }).catch((error: unknown) => {
+    const saved = await startOrResumeNightly(
+      {
+        suite: { name: 's', file: undefined, budgetNs, combinations: COMBINATIONS, skipped: [] },
+        shard,
+        resultsDir,
+        runJob,
+        seed: undefined,
+        retentionMs: Infinity,
+        versionOf: () => 'v',
+      },
+      { signal, onEvent: () => {} },
+    ).catch((error: unknown) => {
       if (error instanceof Killed) return undefined;
       throw error;
     });
@@ -213,7 +209,11 @@ test('nightly and merge exit with the worst run, and all report formats list the
         const shard = await runMachine(each, { index: i + 1, count: all.length }, resultsDir);
         if (isUploaded) uploaded.push(shard);
       }
-      const merged = await mergeShards([path.join(root, 'parts')], { resultsDir: root });
+      const merged = await mergeShards(
+        [path.join(root, 'parts')],
+        { resultsDir: root },
+        recordEvents(),
+      );
       const exits = [...uploaded.map(({ exit }) => exit), uploaded.length < all.length ? 75 : 0];
       checkReports(
         merged,

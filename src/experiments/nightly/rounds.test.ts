@@ -6,6 +6,7 @@ import { computeVersionHashes, startOrResumeNightly } from './run-nightly.ts';
 import { mergeShards } from './merge-shards.ts';
 import type { RunLogFields } from './run-facts.ts';
 import type { NightlyRunJob } from './job.ts';
+import { recordEvents } from '../../dev/testing/events.ts';
 
 const COMBINATIONS = ['a', 'b'].map((id) => ({
   id,
@@ -18,12 +19,10 @@ const pass = ({ purpose }: NightlyRunJob): RunLogFields => ({
 });
 
 beforeEach(() => {
-  vi.stubEnv('GITHUB_STEP_SUMMARY', '');
   vi.useFakeTimers({ toFake: ['Date'] });
 });
 afterEach(() => {
   vi.useRealTimers();
-  vi.unstubAllEnvs();
 });
 
 /** Runs a suite with a budget of two runs, one minute after the previous call. */
@@ -34,21 +33,22 @@ function runSuite(
   vi.setSystemTime(Date.now() + 60_000);
   const controller = new AbortController();
   let runs = 0;
-  return startOrResumeNightly({
-    suite: { name, file: undefined, budgetNs: 20e9, combinations: COMBINATIONS, skipped: [] },
-    shard: { index, count },
-    resultsDir,
-    seed: undefined,
-    retentionMs: Infinity,
-    versionOf: () => version,
-    buildOf: () => version,
-    runJob: async (job) => {
-      if (isInterrupted && ++runs === 2) controller.abort();
-      return { facts: facts(job), seconds: 10 };
+  return startOrResumeNightly(
+    {
+      suite: { name, file: undefined, budgetNs: 20e9, combinations: COMBINATIONS, skipped: [] },
+      shard: { index, count },
+      resultsDir,
+      seed: undefined,
+      retentionMs: Infinity,
+      versionOf: () => version,
+      buildOf: () => version,
+      runJob: async (job) => {
+        if (isInterrupted && ++runs === 2) controller.abort();
+        return { facts: facts(job), seconds: 10 };
+      },
     },
-    signal: controller.signal,
-    report: () => {},
-  });
+    { signal: controller.signal, onEvent: () => {} },
+  );
 }
 
 function machines({ root }: ScratchProject) {
@@ -58,7 +58,8 @@ function machines({ root }: ScratchProject) {
     run: (index: number, options: Parameters<typeof runSuite>[1] = {}) =>
       runSuite(at('parts', `m${index}`), { index, ...options }),
     merge: async (options: { force?: boolean; suite?: string; resultsDir?: string } = {}) =>
-      (await mergeShards([at('parts')], { resultsDir: at('all'), ...options })).result,
+      (await mergeShards([at('parts')], { resultsDir: at('all'), ...options }, recordEvents()))
+        .result,
   };
 }
 

@@ -1,29 +1,23 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
-import { errorMessage, plural } from '../../lib/text.ts';
+import { plural } from '../../lib/text.ts';
 import { type Commit, readCommit } from './commit.ts';
 import { describeFindingStates } from './finding-states.ts';
 import { selectSuiteLines } from './tracked-findings.ts';
 import { type Combination, selectShard } from './combinations.ts';
 import { NightlyLog, type NightlyStartOrEndEntry } from './log.ts';
-import { exitCodeOf, formatErrorForTerminal } from '../../lib/failure-message.ts';
 import { lockFolder } from '../outcome/lock.ts';
-import {
-  addFailureReasons,
-  makeInfraFailureReason,
-  listInterruptFailures,
-} from '../outcome/outcome.ts';
-import { appendToJobSummary } from '../run/save.ts';
+import { makeInfraFailureReason, listInterruptFailures } from '../outcome/outcome.ts';
 import { NightlyScheduler, type SchedulerOptions } from './scheduler.ts';
 import { decideNightlyOutcome, findStallExit } from './outcome.ts';
-import { type NightlyResult, summarizeNightlyRun } from './result.ts';
+import { summarizeNightlyRun } from './result.ts';
 import { removeOldResults } from './remove-old.ts';
 import { createChildJobRunner, type JobRunner } from './run-job.ts';
 import {
   sendDefusedNote,
   refreshNightlyPages,
   type SavedNightlyRun,
-  saveNightlyReports,
+  publishNightlyRun,
 } from './save.ts';
 import { type ResolvedSuite, toRunFlags } from './suite.ts';
 import { ARGV_SOURCE_ENV_VAR } from '../run/manifest.ts';
@@ -56,8 +50,6 @@ export interface NightlyOptions extends SuiteRunOptions {
   readonly buildOf?: SchedulerOptions['buildOf'];
   readonly commit?: Commit | undefined;
   readonly runJob: JobRunner;
-  readonly signal: AbortSignal;
-  readonly report: (text: string) => void;
 }
 
 /** Runs a suite in child processes, and posts its digest unless a signal interrupts it. */
@@ -69,14 +61,12 @@ export async function runNightlySuite(
   const revision = (await gongRevision()) ?? 'unknown';
   process.env[ARGV_SOURCE_ENV_VAR] = `${suite.file ?? 'gong nightly'}, suite ${suite.name}`;
   const versions = await computeVersionHashes(suite.combinations, revision);
-  const { signal } = control;
-  const report = (text: string): void => sendDefusedNote(control, text);
   sendStart(control, 'healing faults and saving the current run, then stopping the suite');
-  const sendDigest = takeWebhookFromEnv(report);
+  const sendDigest = takeWebhookFromEnv((text) => sendDefusedNote(control, text));
   const runJob = createChildJobRunner({ resultsDir, suite: suite.name });
-  const nightly = { ...options, ...versions, commit: await readCommit(), runJob, signal, report };
-  const saved = await startOrResumeNightly(nightly);
-  if (!signal.aborted) await sendDigest(saved.result);
+  const nightly = { ...options, ...versions, commit: await readCommit(), runJob };
+  const saved = await startOrResumeNightly(nightly, control);
+  if (!control.signal.aborted) await sendDigest(saved.result);
   return saved;
 }
 
@@ -85,8 +75,13 @@ export async function runNightlySuite(
  *
  * @throws UserError (`usage`, GONG-E364; `infrastructure`, GONG-E041) before the first run
  */
-export async function startOrResumeNightly(options: NightlyOptions): Promise<SavedNightlyRun> {
-  const { suite, shard, resultsDir, versionOf, buildOf, runJob, signal, report, commit } = options;
+export async function startOrResumeNightly(
+  options: NightlyOptions,
+  control: ExperimentControl,
+): Promise<SavedNightlyRun> {
+  const { suite, shard, resultsDir, retentionMs, versionOf, buildOf, runJob, commit } = options;
+  const { signal } = control;
+  const report = (text: string): void => sendDefusedNote(control, text);
   const nights = path.join(resultsDir, 'nights');
   const lock = path.join(nights, `.${suite.name}-${shard.index}-of-${shard.count}`);
   await makeDirectory(lock);
@@ -156,40 +151,21 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
     commit,
     superseded: night.superseded,
   });
-  // An interrupted nightly run gets no end mark, so that it can be resumed.
-  const end = signalExit === undefined ? mark : undefined;
-  return { folder, result: await pruneAndSaveReports(result, { ...options, folder, log, end }) };
-}
-
-/** Deletes old results and saves the reports. An error becomes a reason in the result. */
-async function pruneAndSaveReports(
-  result: NightlyResult,
-  options: NightlyOptions & {
-    readonly folder: string;
-    readonly log: NightlyLog;
-    readonly end: NightlyStartOrEndEntry | undefined;
-  },
-): Promise<NightlyResult> {
-  const { folder, log, end, resultsDir, retentionMs, report } = options;
-  const { suite, exit } = result;
-  try {
-    if (retentionMs < Infinity) {
-      const before = new Date(Date.now() - retentionMs);
-      await removeOldResults(log, { resultsDir, suite, before });
-      await refreshNightlyPages(path.dirname(folder), suite, log);
-    }
-    await saveNightlyReports(folder, result, log);
-    await appendToJobSummary(path.join(folder, 'summary.md'));
-    if (end !== undefined) log.add({ ...end, type: 'end', at: new Date().toISOString(), exit });
-    return result;
-  } catch (error) {
-    report(formatErrorForTerminal(error));
-    const text = `the results could not be saved: ${errorMessage(error)}`;
-    const failed = addFailureReasons(result, [{ exit: exitCodeOf(error), subject: null, text }]);
-    // Files that were already written must not report a pass. On a full disk, the output is all that remains.
-    await saveNightlyReports(folder, failed, log).catch(() => undefined);
-    return failed;
-  }
+  const prune = async (): Promise<void> => {
+    if (retentionMs === Infinity) return;
+    const before = new Date(Date.now() - retentionMs);
+    await removeOldResults(log, { resultsDir, suite: suite.name, before });
+    await refreshNightlyPages(nights, suite.name, log);
+  };
+  // A nightly run that is interrupted or not saved gets no end mark, so that it can be resumed.
+  const markEnd = (): void => {
+    if (signalExit === undefined)
+      log.add({ ...mark, type: 'end', at: new Date().toISOString(), exit: result.exit });
+  };
+  return await publishNightlyRun(control, { folder, result }, log, {
+    before: [prune],
+    commit: markEnd,
+  });
 }
 
 type SuiteAndShard = Pick<NightlyStartOrEndEntry, 'suite' | 'shard'>;

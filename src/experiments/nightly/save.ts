@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { NightlyLog } from './log.ts';
-import { writeAtomically, writeJson } from '../../results/atomic-file.ts';
+import { writeAtomically } from '../../results/atomic-file.ts';
 import { outcomeText } from '../outcome/render.ts';
 import { nightlyJunit } from './junit.ts';
-import { PAGE_FILE, RESULT_FILE } from './find-nightly-runs.ts';
+import { PAGE_FILE } from './find-nightly-runs.ts';
 import { nightlyMarkdown, renderNightlyPage, renderStoredNightlyPage } from './page.ts';
 import type { NightlyResult } from './result.ts';
-import { markFinished } from '../outcome/unfinished.ts';
 import { type ExperimentControl, type ExperimentResult, sendNote, sendResult } from '../control.ts';
+import { publishResult, saveResult, type Publication } from '../outcome/publish.ts';
 
 export interface SavedNightlyRun {
   readonly folder: string;
@@ -16,19 +16,37 @@ export interface SavedNightlyRun {
 }
 
 /** Writes all report files of a nightly run. @throws UserError GONG-E041 */
-export async function saveNightlyReports(
+export function saveNightlyReports(
   folder: string,
   result: NightlyResult,
   log: NightlyLog,
-): Promise<void> {
-  const at = (name: string): string => path.join(folder, name);
-  await writeJson(at(RESULT_FILE), result);
-  // The simulated runs get a separate file, so that they can be compared byte for byte.
-  await writeJson(at('simulated.json'), result.simulated ?? []);
-  await writeAtomically(at('summary.md'), nightlyMarkdown(result));
-  await writeAtomically(at(PAGE_FILE), await renderNightlyPage(result, log, folder));
-  await writeAtomically(at('junit.xml'), nightlyJunit(result));
-  await markFinished(folder);
+): Promise<string> {
+  return saveResult(folder, 'nightly', {
+    json: result,
+    markdown: nightlyMarkdown(result),
+    page: () => renderNightlyPage(result, log, folder),
+    others: {
+      // The simulated runs get a separate file, so that they can be compared byte for byte.
+      'simulated.json': `${JSON.stringify(result.simulated ?? [], undefined, 2)}\n`,
+      'junit.xml': nightlyJunit(result),
+    },
+  });
+}
+
+/** Saves a nightly run, and reports it to CI. A failed write becomes a reason in the result. */
+export async function publishNightlyRun(
+  control: ExperimentControl,
+  { folder, result }: SavedNightlyRun,
+  log: NightlyLog,
+  steps: Pick<Publication<NightlyResult>, 'before' | 'commit'> = {},
+): Promise<SavedNightlyRun> {
+  const { outcome } = await publishResult(control, {
+    outcome: result,
+    markdown: nightlyMarkdown,
+    save: (final) => saveNightlyReports(folder, final, log),
+    ...steps,
+  });
+  return { folder, result: outcome };
 }
 
 /** Rewrites the remaining pages of a suite, which may link to results that were just deleted. */
@@ -56,8 +74,6 @@ export function sendNightlyResult(
   control: ExperimentControl,
   { folder, result }: SavedNightlyRun,
 ): ExperimentResult<NightlyResult> {
-  const file = path.join(folder, PAGE_FILE);
-  if (existsSync(file)) control.onEvent({ type: 'page', file });
   sendResult(control, result, nightlyMarkdown(result));
   sendDefusedNote(control, `\n${outcomeText(result)}exit ${result.exit}   ${folder}\n`);
   return { exit: result.exit, json: result };

@@ -109,7 +109,7 @@ export async function readSuite(
   const combinations: Combination[] = [];
   const skipped: string[] = [];
   for (const combination of all) {
-    const run = await tryResolveRunConfig(combination.options, warn);
+    const run = await tryPlanRun(combination.options, warn);
     if (run instanceof UserError) skipped.push(`${combination.id}: ${run.message}`);
     else {
       for (const warning of listPlanWarnings(run)) warnings.add(warning);
@@ -211,7 +211,7 @@ export function estimateRunSeconds({
 }
 
 /** Returns the error for an unsupported workload or fault, and throws any other error. */
-async function tryResolveRunConfig(
+async function tryPlanRun(
   options: CombinationOptions,
   warn?: (text: string) => void,
 ): Promise<RunPlan | UserError> {

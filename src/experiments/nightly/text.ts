@@ -1,12 +1,12 @@
 import { plural } from '../../lib/text.ts';
 import { SELF_TEST_SEED_COUNT } from './simulated.ts';
 import { exitCodeName } from '../../report/index.ts';
-import { formatProgram } from '../../results/program.ts';
 import { clopperPearsonInterval } from '../../analysis/statistics/proportion.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { toneOfExit } from '../../report/text/exit.ts';
 import { formatCommit } from './commit.ts';
 import type { CombinationResult, NightlyFinding, NightlyResult } from './result.ts';
+import { describeSubject } from '../../report/subject-facts.ts';
 
 /** Whether a run or a trial has passed. */
 function hasTestedAnything({ cells, hunts = [], reasons }: NightlyResult): boolean {
@@ -79,7 +79,8 @@ export function describeSelfTestCrashes({ controlCrashes = [] }: NightlyResult):
 
 export function describePrograms({ programs = [] }: NightlyResult): readonly string[] {
   return programs.map(
-    (program) => `Target ${program.target}: ${formatProgram({ target: program.target, program })}`,
+    (program) =>
+      `Target ${program.target}: ${describeSubject({ target: program.target, program }).line}`,
   );
 }
 

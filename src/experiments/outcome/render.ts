@@ -1,11 +1,14 @@
 import { exitCodeName } from '../../report/index.ts';
-import type { JunitTestSuite, TestCase } from '../../report/junit-elements.ts';
+import { type JunitTestSuite, type TestCase, suiteElement } from '../../report/junit-elements.ts';
 import { sanitizeLine, truncate } from '../../report/markdown.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import type { ExcusedRunsSummary, FailureReason, OverallOutcome } from './outcome.ts';
 import { plural } from '../../lib/text.ts';
 import type { Block } from '../../report/result-page.ts';
 import { STORE_FAILURE_EXIT_CODES, toneOfExit } from '../../report/text/exit.ts';
+import type { Annotation } from '../../report/annotations.ts';
+import { serializeXmlDocument } from '../../report/xml.ts';
+import { formatPageAsMarkdown } from '../../report/text/result-page.ts';
 
 /** Returns `exit 3 (threshold broken): new, 6 of 8 runs: threshold p99 < 400ms failed: 603 ms`. */
 function describeFailureReason(reason: FailureReason): string {
@@ -41,6 +44,50 @@ export function outcomeBlock(outcome: OverallOutcome): Block {
   const isPassed = outcome.exit === EXIT.pass;
   const title = isPassed ? 'Excused violations' : `Reasons for exit code ${outcome.exit}`;
   return { type: 'outcome', tone: isPassed ? 'doubt' : toneOfExit(outcome.exit), title, items };
+}
+
+/** Returns the summary of a command that has no page. */
+export function outcomeMarkdown(
+  headline: string,
+  outcome: OverallOutcome,
+  facts: readonly string[] = [],
+): string {
+  return formatPageAsMarkdown({
+    headline: `Gong: ${headline} (exit ${outcome.exit}, ${exitCodeName(outcome.exit)})`,
+    facts,
+    sections: [{ id: 'outcome', title: 'Outcome', content: [outcomeBlock(outcome)] }],
+  });
+}
+
+/** Returns an error per reason and a warning per excused subject. */
+export function outcomeAnnotations({ reasons, excused }: OverallOutcome): readonly Annotation[] {
+  const locate = (text: string, directory: string | undefined): string =>
+    directory === undefined ? text : `${text}\n${directory}`;
+  return [
+    ...reasons.map((reason): Annotation => ({
+      level: 'error',
+      title: `Gong: ${exitCodeName(reason.exit)}`,
+      message: locate(describeFailureReason(reason), reason.directory),
+    })),
+    ...excused.map((each): Annotation => ({
+      level: 'warning',
+      title: 'Gong: excused violations',
+      message: locate(describeExcusedViolations(each), each.directory),
+    })),
+  ];
+}
+
+/** Returns a JUnit file that contains only the outcome of a set of runs. */
+export function outcomeJunit(
+  outcome: OverallOutcome,
+  { command, startedAt }: { readonly command: string; readonly startedAt: string | undefined },
+): string {
+  const properties = { exit: `${outcome.exit} ${exitCodeName(outcome.exit)}` };
+  const facts = { packageName: `gong.${command}`, startedAt, properties };
+  return serializeXmlDocument({
+    name: 'testsuites',
+    children: [suiteElement(outcomeJunitSuite(outcome), 0, facts)],
+  });
 }
 
 /** Returns a failed test per reason (or one passed test) and a skipped test per excused subject. */

@@ -13,8 +13,7 @@ import {
   makeInfraFailureReason,
   type OverallOutcome,
 } from './outcome.ts';
-import { outcomeJunit } from './publish.ts';
-import { outcomeLines } from './render.ts';
+import { outcomeLines, outcomeJunit } from './render.ts';
 
 /** The commands that write `junit.xml` when they finish. */
 const JUNIT_COMMANDS: Partial<Record<ResultKindName, string>> = {

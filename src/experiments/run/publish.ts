@@ -83,7 +83,6 @@ export async function publishRun(
     control,
     isDiskBounded: rules.maxDiskBytes !== undefined,
     html: flags.html !== false,
-    isOneOfSeveral: control.isNested === true,
   });
   sendErrors(late, context);
   const exit = worstExit([known, ...late.map(exitCodeOf)]);

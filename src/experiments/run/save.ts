@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
-import { appendFile, readFile, rm, stat, truncate } from 'node:fs/promises';
+import { readFile, rm, stat, truncate } from 'node:fs/promises';
 import {
-  githubAnnotations,
   OPS_CSV_HISTORY_BYTES_MAX,
   opsCsvSkippedNote,
   readRunRecord,
@@ -10,7 +9,6 @@ import {
 } from '../../report/index.ts';
 import { ClusterEventLogWriter } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
-import { makeFileWriteError } from '../../results/write-error.ts';
 import { toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf } from '../../lib/failure-message.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
@@ -18,13 +16,21 @@ import { readDefaultSettings } from './recorded-settings.ts';
 import { writeFailureDirectory } from '../../report/failure/files.ts';
 import { type ExperimentControl, sendNote } from '../control.ts';
 import type { ReadMeasurements } from '../../analysis/checks/reads.ts';
+import { appendJobSummary, sendAnnotations } from '../outcome/ci.ts';
+import { outcomeMarkdown } from '../outcome/render.ts';
+import {
+  decideOutcome,
+  errorReason,
+  type OverallOutcome,
+  type FailureReason,
+} from '../outcome/outcome.ts';
 
 const SKIPPED_REPORTS_NOTE =
   '--max-disk skips ops.csv and report.html; run gong report DIR to write them';
 
 /**
- * Writes the outcome, then the reports derived from the run directory, then any GitHub Actions
- * annotations and job summary.
+ * Writes the outcome, then the reports derived from the run directory, and reports the run to CI
+ * unless it is part of another command.
  *
  * @param options.time - nanoseconds since the run began
  * @returns the errors that occurred, in order. A disk write error is reported only once
@@ -39,13 +45,13 @@ export async function saveReports(options: {
   /** True with `--max-disk`. Large reports are then skipped, so that the limit holds. */
   readonly isDiskBounded: boolean;
   readonly html: boolean;
-  /** True if the run is part of a series, whose command reports to GitHub Actions itself. */
-  readonly isOneOfSeveral?: boolean;
+  /** Explain the exit code in CI if no check of the run does. */
+  readonly reasons?: readonly FailureReason[] | undefined;
   /** Write further files of the command: those that the reports read, and those that link to them. */
   readonly before?: () => Promise<void>;
   readonly after?: () => Promise<void>;
 }): Promise<unknown[]> {
-  const { paths, facts, time, control, isDiskBounded, html, isOneOfSeveral } = options;
+  const { paths, facts, time, control, isDiskBounded, html } = options;
   const { verdict } = facts;
   const errors: unknown[] = [];
   const attempt = async (step: () => void | Promise<void>): Promise<void> => {
@@ -74,13 +80,19 @@ export async function saveReports(options: {
   if (verdict?.valid === false && facts.workloads === undefined)
     await attempt(() => writeFailureDirectory(paths, verdict));
   await attempt(() => options.after?.());
-  if (isOneOfSeveral !== true) {
-    if (process.env['GITHUB_ACTIONS'] === 'true')
-      control.onEvent({ type: 'annotations', text: githubAnnotations(facts).join('') });
-    await attempt(() => appendToJobSummary(paths.summaryMarkdown));
-  }
   // `errors` already says why this may fail.
-  await amendOutcome({ ...options, logBytes }, errors).catch(() => undefined);
+  const amend = () => amendOutcome({ ...options, logBytes }, errors).catch(() => undefined);
+  await amend();
+  const exit = toKnownExitCode(facts.outcome?.exit ?? null);
+  const { reasons = [{ exit, subject: null, text: '' }] } = options;
+  const decide = (): OverallOutcome => decideOutcome([], [...reasons, ...errors.map(errorReason)]);
+  const readSummary = (): Promise<string> =>
+    readFile(paths.summaryMarkdown, 'utf8').catch(() => outcomeMarkdown(paths.root, decide()));
+  await appendJobSummary(control, readSummary).catch((error: unknown) => {
+    errors.push(error);
+    return amend();
+  });
+  sendAnnotations(control, decide(), facts);
   if (!facts.outcome?.errors.some(isDiskError)) return errors;
   return errors.filter((error) => !isDiskError(toRunError(error)));
 }
@@ -119,15 +131,4 @@ function appendOutcomeToEventLog(paths: RunPaths, { outcome }: RunResults, time:
   if (outcome === undefined) return;
   using log = new ClusterEventLogWriter(paths.cluster);
   log.append({ time, type: 'outcome', ...outcome });
-}
-
-/** Appends a Markdown file to the job summary of GitHub Actions. Does nothing elsewhere. */
-export async function appendToJobSummary(markdown: string): Promise<void> {
-  const summary = process.env['GITHUB_STEP_SUMMARY'] ?? '';
-  if (summary === '') return;
-  try {
-    await appendFile(summary, await readFile(markdown, 'utf8'));
-  } catch (cause) {
-    throw makeFileWriteError(summary, cause);
-  }
 }

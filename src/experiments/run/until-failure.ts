@@ -1,4 +1,5 @@
 import { existsSync, realpathSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { EXIT, interruptExit } from '../../lib/exit-codes.ts';
 import { plural } from '../../lib/text.ts';
 import { buildReportJson, exitCodeName } from '../../report/index.ts';
@@ -20,7 +21,7 @@ import {
   hasExcusedViolations,
   listInterruptFailures,
 } from '../outcome/outcome.ts';
-import { outcomeText } from '../outcome/render.ts';
+import { outcomeText, outcomeMarkdown } from '../outcome/render.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import {
   type ExperimentControl,
@@ -31,6 +32,8 @@ import {
   nestControl,
 } from '../control.ts';
 import type { Manifest } from '../../results/manifest.ts';
+import { publishResult } from '../outcome/publish.ts';
+import { demoteHeadings } from '../../report/markdown.ts';
 
 const REPEATS_MAX = 100_000;
 
@@ -77,29 +80,40 @@ export async function repeatUntilFailure(
   const passed = runs.filter(({ exit }) => exit === EXIT.pass).length;
   const inconclusive = runs.filter(({ exit }) => classifyRunExit(exit) === 'inconclusive').length;
   const isInconclusive = !isOver && 2 * inconclusive > runs.length;
-  const outcome = decideOutcome(isInconclusive ? runs : tolerateInconclusiveRuns(runs), [
+  const decided = decideOutcome(isInconclusive ? runs : tolerateInconclusiveRuns(runs), [
     ...problems,
     ...(runs.at(-1)?.exit === EXIT.thresholdBroken
       ? []
       : listInterruptFailures(interruptExit(control.signal))),
   ]);
-  const { exit } = outcome;
   const excused = runs.filter(hasExcusedViolations).length;
   const terms = runs.filter((one) => one.exit === EXIT.pass).map((one) => one.terms);
   const fix =
-    replay && exit === EXIT.pass ? assessFix(replay, { passed, excused }, terms) : undefined;
-  const repeats = { limit, runs: runs.length, passed, inconclusive };
-  const confirmsFix = fix?.isConfirmed === true;
+    replay && decided.exit === EXIT.pass
+      ? assessFix(replay, { passed, excused }, terms)
+      : undefined;
   const last = await readOptionalRunRecord(runs.at(-1)?.directory ?? undefined);
-  const { files: _files, missing: _missing, ...run } = { ...(last && buildReportJson(last, [])) };
-  const json = { ...run, ...outcome, meaning: exitCodeName(exit), repeats, confirmsFix };
-  const parts = [
+  const [headline, ...details] = [
     `${passed} of ${plural(runs.length, 'run')} passed`,
     ...(inconclusive > 0 ? [`${inconclusive} inconclusive`] : []),
-    ...(isOver ? [`run ${runs.length} ended with ${exit} (${exitCodeName(exit)})`] : []),
+    ...(isOver
+      ? [`run ${runs.length} ended with ${decided.exit} (${exitCodeName(decided.exit)})`]
+      : []),
     ...(fix === undefined ? [] : [fix.text]),
   ];
-  sendResult(control, json, `${outcomeText(outcome)}${parts.join('; ')}\n`);
+  const lastSummary = last && (await readFile(last.paths.summaryMarkdown, 'utf8').catch(() => ''));
+  const { outcome } = await publishResult(control, {
+    outcome: decided,
+    markdown: (final) =>
+      `${outcomeMarkdown(headline, final, details)}\n${demoteHeadings(lastSummary ?? '')}`,
+    run: isOver ? last : undefined,
+  });
+  const { exit } = outcome;
+  const repeats = { limit, runs: runs.length, passed, inconclusive };
+  const confirmsFix = fix?.isConfirmed === true;
+  const { files: _files, missing: _missing, ...run } = { ...(last && buildReportJson(last, [])) };
+  const json = { ...run, ...outcome, meaning: exitCodeName(exit), repeats, confirmsFix };
+  sendResult(control, json, `${outcomeText(outcome)}${[headline, ...details].join('; ')}\n`);
   return { exit, json };
 }
 

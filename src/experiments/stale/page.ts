@@ -6,7 +6,6 @@ import {
   renderCharts,
   renderFolded,
   renderLink,
-  renderList,
   renderResultPage,
   renderTable,
 } from '../../report/html/result-page.ts';
@@ -16,19 +15,34 @@ import {
   formatBinRange,
 } from '../../report/html/stale-probability.ts';
 import { exitCodeName } from '../../report/index.ts';
-import { figureTable, type Markup } from '../../report/result-page.ts';
+import {
+  figureTable,
+  type Block,
+  type ResultPage,
+  type TableBlock,
+} from '../../report/result-page.ts';
 import { toneOfExit } from '../../report/text/exit.ts';
 import { listThresholdLines } from '../../report/thresholds.ts';
-import { type MeasuredHistory, readStaleReport } from './stored.ts';
+import { type MeasuredHistory, readStaleReport, type StoredStaleReport } from './stored.ts';
 import { buildVisibilityCharts } from '../../report/html/visibility-charts.ts';
 import {
   buildVisibilityTable,
   describeResolution,
   describeVisibility,
 } from '../../report/text/visibility.ts';
+import { formatPageAsMarkdown } from '../../report/text/result-page.ts';
 
 /** @throws UserError (`usage`, GONG-E294) if `stale.json` cannot be read */
 export async function renderStoredStalePage(directory: string): Promise<string> {
+  return renderResultPage(buildStalePage(readStaleReport(directory), directory));
+}
+
+export function staleMarkdown(report: StoredStaleReport): string {
+  // Markdown shows neither charts nor links.
+  return formatPageAsMarkdown(buildStalePage(report, '.'));
+}
+
+function buildStalePage(report: StoredStaleReport, directory: string): ResultPage {
   const {
     subject,
     summary,
@@ -40,7 +54,7 @@ export async function renderStoredStalePage(directory: string): Promise<string> 
     comparison,
     histories,
     thresholds = [],
-  } = readStaleReport(directory);
+  } = report;
   const byMode = chartStaleCurves(
     'Probability of a stale read, by read mode',
     histories.map(({ readMode, timeSinceWrite: [all] }) => ({
@@ -54,7 +68,7 @@ export async function renderStoredStalePage(directory: string): Promise<string> 
     from: limit,
     label: kept ? text : `${text} (broken)`,
   }));
-  return renderResultPage({
+  return {
     headline: `Stale reads: ${exit === EXIT.pass ? '' : `${exitCodeName(exit)} in `}${store?.program ?? subject}`,
     // A measurement that succeeded is no verdict on the store.
     ...(exit !== EXIT.pass && { tone: toneOfExit(toKnownExitCode(exit)) }),
@@ -72,56 +86,58 @@ export async function renderStoredStalePage(directory: string): Promise<string> 
         id: 'modes',
         title: 'Read modes',
         content: comparison
-          ? [renderCharts([byMode]), renderFigures('Comparison of the read modes', comparison)]
+          ? [renderCharts([byMode]), buildFigures('Comparison of the read modes', comparison)]
           : [],
       },
       {
         id: 'visibility',
         title: 'Visibility',
-        content: comparison ? [] : histories.flatMap((one) => renderVisibility(one, guides)),
+        content: comparison ? [] : histories.flatMap((one) => buildVisibility(one, guides)),
       },
       ...histories.map((history, i) => ({
         id: `history-${i + 1}`,
         title: history.readMode === null ? 'Reads' : `Read mode ${history.readMode}`,
         content: [
           history.headline === summary ? undefined : history.headline,
-          ...(comparison ? renderVisibility(history, guides) : []),
-          ...renderHistory(history, directory, guides),
+          ...(comparison ? buildVisibility(history, guides) : []),
+          ...buildHistory(history, directory, guides),
         ],
       })),
     ],
-  });
+  };
 }
 
-function renderVisibility(
+function buildVisibility(
   { visibility = [], charts, readMode }: MeasuredHistory,
   guides: readonly ChartGuide[],
-): readonly Markup[] {
+): readonly Block[] {
   if (charts === undefined || describeVisibility({ visibility }).length === 0) return [];
   const mode = readMode === null ? '' : `, read mode ${readMode}`;
   return [
     renderCharts(buildVisibilityCharts({ visibility, charts }, guides)),
-    renderFigures(`Time to visibility by node${mode}`, buildVisibilityTable({ visibility })),
+    buildFigures(`Time to visibility by node${mode}`, buildVisibilityTable({ visibility })),
     ...describeResolution({ visibility }),
   ];
 }
 
-function renderHistory(
+function buildHistory(
   history: MeasuredHistory,
   folder: string,
   guides: readonly ChartGuide[],
-): readonly Markup[] {
+): readonly Block[] {
   const { readMode, directory, header, rows, properties, worst, timeSinceWrite } = history;
   const mode = readMode === null ? '' : `, read mode ${readMode}`;
   const href = linkToRun(folder, directory);
-  const counts = renderFigures(`Stale reads by time since the write${mode}`, listBins(history));
+  const counts = renderTable(
+    buildFigures(`Stale reads by time since the write${mode}`, listBins(history)),
+  );
   return [
     renderCharts([{ ...buildStaleProbabilityChart({ timeSinceWrite }), guides }]) ??
-      'There is no chart, because the history has no timestamps or too few reads after a write.',
+      escapedHtml`<p>There is no chart, because the history has no timestamps or too few reads after a write.</p>`,
     counts && renderFolded('Counts by time since the write', [counts]),
-    renderFigures(`Stale reads by node${mode}`, [header, ...rows]),
-    renderTitledList('Guarantees', properties),
-    renderTitledList('Stalest reads', worst),
+    buildFigures(`Stale reads by node${mode}`, [header, ...rows]),
+    ...buildTitledList('Guarantees', properties),
+    ...buildTitledList('Stalest reads', worst),
     href && escapedHtml`<p>${renderLink('Report of the run', href)}</p>`,
   ];
 }
@@ -138,13 +154,18 @@ function listBins({ timeSinceWrite: curves }: MeasuredHistory): readonly (readon
   return [['time since the write', ...curves.map(({ node }) => node ?? 'all')], ...rows];
 }
 
-function renderFigures(
+function buildFigures(
   label: string,
   [header = [], ...rows]: readonly (readonly string[])[],
-): Markup {
-  return renderTable(figureTable(label, header, rows));
+): TableBlock {
+  return figureTable(label, header, rows);
 }
 
-function renderTitledList(title: string, lines: readonly string[]): Markup {
-  return lines.length === 0 ? undefined : escapedHtml`<h3>${title}</h3>${renderList(lines)}`;
+function buildTitledList(title: string, items: readonly string[]): readonly Block[] {
+  return items.length === 0
+    ? []
+    : [
+        { type: 'heading', title },
+        { type: 'list', items },
+      ];
 }

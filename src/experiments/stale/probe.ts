@@ -23,7 +23,7 @@ import {
   wrapped,
 } from '../control.ts';
 import { decideOutcome } from '../outcome/outcome.ts';
-import { outcomeLines, outcomeText } from '../outcome/render.ts';
+import { outcomeLines, outcomeText, outcomeMarkdown } from '../outcome/render.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import { type PerformRunFunction, performRun } from '../run/run.ts';
 import {
@@ -32,11 +32,13 @@ import {
   hasMeasuredReads,
   joinResultLines,
   type OutputFlags,
-  saveStaleness,
+  publishStaleness,
 } from './publish.ts';
 import { formatErrorSummary } from '../../analysis/statistics/operation-counts.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { makeRunView } from '../run/view.ts';
+import { publishResult } from '../outcome/publish.ts';
+import { listSubjectLines } from '../../report/subject-facts.ts';
 
 /**
  * Runs the workload `visibility`, and reports how long after a write each node may be read.
@@ -77,6 +79,12 @@ export async function runProbe(
   if (staleness === undefined || !hasMeasuredReads(staleness)) {
     const json = { schema: STALENESS_SCHEMA, directory, visibility: [], ...outcome };
     sendResult(control, json, wrapped([...errors, outcomeText(outcome)].join('\n')));
+    const facts = [...(record.manifest ? listSubjectLines(record.manifest) : []), ...errors];
+    await publishResult(control, {
+      outcome,
+      markdown: () => outcomeMarkdown('the probe measured no read', outcome, facts),
+      isSavingOptional: true,
+    });
     return { exit, json };
   }
   const thresholds = record.statistics?.thresholds ?? [];
@@ -95,9 +103,9 @@ export async function runProbe(
   };
   const lines = flags.verbose === true ? formatStaleness(staleness) : formatAnswer(staleness);
   sendResult(control, json, wrapped(joinResultLines([...lines, ...notes], thresholds)));
-  const measured = { staleness, thresholds, notes, exit, directory, manifest: record.manifest };
-  await saveStaleness({ ...measured, files: [directory] }, flags, control);
-  return { exit, json };
+  const measured = { staleness, thresholds, notes, outcome, directory, manifest: record.manifest };
+  const published = await publishStaleness({ ...measured, files: [directory] }, flags, control);
+  return { exit: published.outcome.exit, json };
 }
 
 function formatAnswer(staleness: StalenessReport): readonly string[] {

@@ -10,7 +10,6 @@ import {
   type UnrefutedConsistency,
 } from '../../analysis/staleness/unrefuted-consistency.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
-import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { RunFlags } from '../../lib/options/values.ts';
 import { writeStaleCsv } from '../../report/stale-csv.ts';
 import { describeReadGuarantees, formatStalenessReport } from '../../report/text/stale-reads.ts';
@@ -18,10 +17,12 @@ import { formatTable } from '../../report/text/table.ts';
 import { describeResolution, describeVisibility } from '../../report/text/visibility.ts';
 import { describeThreshold } from '../../report/thresholds.ts';
 import type { Manifest } from '../../results/manifest.ts';
-import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';
 import { type ExperimentControl, sendNote } from '../control.ts';
 import { type StoredStaleReport, toMeasuredHistory } from './stored.ts';
+import { listSubjectLines } from '../../report/subject-facts.ts';
+import type { OverallOutcome } from '../outcome/outcome.ts';
+import type { PublishedStaleReport } from './save.ts';
 
 /** The JSON output lists at most this many reads. `stale.csv` lists all of them. */
 const JSON_LISTED_READS_MAX = 100;
@@ -36,7 +37,7 @@ export interface StalenessOutcome {
   readonly staleness: StalenessReport;
   readonly thresholds: readonly ThresholdResult[];
   readonly notes: readonly string[];
-  readonly exit: ExitCode;
+  readonly outcome: OverallOutcome;
   /** Both are undefined unless the history belongs to a run. */
   readonly manifest: Manifest | undefined;
   readonly directory: string | undefined;
@@ -92,47 +93,46 @@ export function buildStalenessJson(report: StalenessReport): StalenessJson {
   };
 }
 
-/** Writes the CSV file and the page. The result is printed first, so a full disk cannot suppress it. */
-export async function saveStaleness(
-  { files, staleness, thresholds, notes, exit, manifest, directory }: StalenessOutcome,
+/** Writes the CSV file and the reports. The result is printed first, so a full disk cannot suppress it. */
+export async function publishStaleness(
+  { files, staleness, thresholds, notes, outcome, manifest, directory }: StalenessOutcome,
   flags: OutputFlags,
   control: ExperimentControl,
-): Promise<void> {
-  const plantedBug = manifest?.plantedBug;
+): Promise<PublishedStaleReport> {
   const csv = flags.csv ?? (directory === undefined ? undefined : join(directory, 'stale.csv'));
-  if (csv !== undefined) {
-    await writeStaleCsv(csv, staleness, plantedBug);
+  const writeCsv = async (): Promise<void> => {
+    if (csv === undefined) return;
+    await writeStaleCsv(csv, staleness, manifest?.plantedBug);
     sendNote(control, `all stale reads: ${csv}\n`);
-  }
-  if (flags.html === false || !hasMeasuredReads(staleness)) return;
+  };
   // The link `results/latest` will point at another run later.
   const run = directory === undefined ? undefined : realpathSync(directory);
   const history = toMeasuredHistory(staleness, run ?? null);
   const name = run === undefined ? files.map((one) => basename(one)).join('+') : basename(run);
   const [summary = history.headline, ...answers] = describeVisibility(staleness);
-  const { saveStaleReport } = await import('./save.ts');
-  await saveStaleReport(
-    control,
-    {
+  const isKept = flags.html !== false && hasMeasuredReads(staleness);
+  const { publishStaleReport } = await import('./save.ts');
+  return publishStaleReport(control, {
+    outcome,
+    before: [writeCsv],
+    location: isKept ? (run ?? { resultsDir: flags.resultsDir, seed: name }) : undefined,
+    report: {
       schema: 1,
       startedAt: new Date().toISOString(),
-      exit,
       subject: name,
       summary,
       answers:
         summary === history.headline ? [] : [...answers, ...describeReadGuarantees(staleness)],
       ...(manifest && { store: describeStore(manifest) }),
       notes: [
-        ...(plantedBug === undefined ? [] : [describePlantedBug(plantedBug)]),
-        ...(manifest?.rtt === undefined ? [] : [`Round-trip times: ${manifest.rtt}`]),
+        ...(manifest === undefined ? [] : listSubjectLines(manifest)),
         ...notes,
         ...thresholds.map((result) => `Threshold ${describeThreshold(result)}`),
       ],
       thresholds,
       histories: [history],
     },
-    run ?? { resultsDir: flags.resultsDir, seed: name },
-  );
+  });
 }
 
 function describeStore(manifest: Manifest): NonNullable<StoredStaleReport['store']> {

@@ -16,7 +16,7 @@ import { outcomeLines, outcomeText } from '../outcome/render.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
 import { type PerformRunFunction, performRun, resolveRunFlags } from '../run/run.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
-import { saveStaleReport } from './save.ts';
+import { publishStaleReport } from './save.ts';
 import { type MeasuredHistory, STALE_REPORTS_DIRECTORY, toMeasuredHistory } from './stored.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
 import { createUniqueDirectory } from '../../results/run-dir.ts';
@@ -39,6 +39,8 @@ import {
 import { randomSeed } from '../../plan/inputs.ts';
 import { planSoleWorkload } from '../../plan/run-plan.ts';
 import { makeRunView } from '../run/view.ts';
+import { listSubjectLines } from '../../report/subject-facts.ts';
+import type { Manifest } from '../../results/manifest.ts';
 
 interface ReadModesFlags extends Omit<RunFlags, 'values' | 'readMode'> {
   readonly readModes: string;
@@ -84,8 +86,7 @@ export async function compareReadModes(
   const histories: MeasuredHistory[] = [];
   const runs: RunOutcome[] = [];
   const caveats: string[] = [];
-  let rtt: string | undefined;
-  const programs = new Set<string>();
+  const manifests: Manifest[] = [];
   const location = {
     resultsDir: flags.resultsDir,
     seed,
@@ -121,8 +122,7 @@ export async function compareReadModes(
       caveats.push(...listCaveats(staleness).map((text) => `${subject}: ${text}`));
     const summary = record && (await summarizeRun(record, { honorsPromise: true, exit }));
     runs.push({ subject, directory, exit, why, ...summary });
-    if (record?.manifest !== undefined) programs.add(formatProgram(record.manifest));
-    rtt ??= record?.manifest?.rtt;
+    if (record?.manifest !== undefined) manifests.push(record.manifest);
     if (flags.html === false) continue;
     // Saving the report tries again, and prints the error.
     folder ??= await createUniqueDirectory(location).catch(() => undefined);
@@ -131,35 +131,32 @@ export async function compareReadModes(
   if (flags.dryRun === true) return { exit: EXIT.pass };
   const outcome = decideOutcome(runs, listInterruptFailures(interruptExit(control.signal)));
   const comparison = buildReadModeTable(results);
-  const tested = Array.from(programs, (program) => `tested ${program}`);
-  if (rtt !== undefined) tested.push(`rtt ${rtt}`);
+  const tested = new Set(manifests.flatMap(listSubjectLines));
+  const rtt = manifests[0]?.rtt;
   const lines = [...formatTable(comparison), ...caveats, ...tested];
   const json = {
     schema: 1,
     seed,
     ...outcome,
-    programs: [...programs],
+    programs: [...new Set(manifests.map(formatProgram))],
     ...(rtt && { rtt }),
     readModes: results,
   };
   sendResult(control, json, wrapped(`${lines.join('\n')}\n${outcomeText(outcome)}`));
-  if (flags.html !== false) {
-    const shares = comparison.slice(1).map(([mode, share]) => `${mode} ${share}`);
-    await saveStaleReport(
-      control,
-      {
-        schema: 1,
-        startedAt,
-        exit: outcome.exit,
-        subject: plural(results.length, 'read mode'),
-        summary: `Share of stale reads: ${shares.join(', ')}`,
-        notes: [...caveats, ...tested, ...outcomeLines(outcome)],
-        comparison,
-        histories,
-      },
-      folder ?? location,
-    );
-  }
+  const shares = comparison.slice(1).map(([mode, share]) => `${mode} ${share}`);
+  await publishStaleReport(control, {
+    outcome,
+    location: flags.html === false ? undefined : (folder ?? location),
+    report: {
+      schema: 1,
+      startedAt,
+      subject: plural(results.length, 'read mode'),
+      summary: `Share of stale reads: ${shares.join(', ')}`,
+      notes: [...tested, ...caveats, ...outcomeLines(outcome)],
+      comparison,
+      histories,
+    },
+  });
   sendNote(control, `\nexit ${outcome.exit} (${exitCodeName(outcome.exit)})   all read modes\n`);
   return { exit: outcome.exit, json };
 }

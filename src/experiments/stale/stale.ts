@@ -1,6 +1,6 @@
 import { evaluateStaleness } from '../../analysis/thresholds/staleness-threshold.ts';
 import { parseThreshold, STALENESS_STATISTICS } from '../../analysis/thresholds/threshold.ts';
-import { exitCodeOfThreshold } from '../../report/thresholds.ts';
+import { exitCodeOfThreshold, describeThreshold } from '../../report/thresholds.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
@@ -8,14 +8,13 @@ import type { HistoryReadFlags } from '../history/read-flags.ts';
 import { formatFieldUsage, toFieldsJson } from '../history/field-usage.ts';
 import { measureHistoryFile } from './measure-history.ts';
 import { collectReadingNotes } from './reading-notes.ts';
-import { EXIT, worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import {
   buildStalenessJson,
   formatStaleness,
   hasMeasuredReads,
   joinResultLines,
-  saveStaleness,
+  publishStaleness,
 } from './publish.ts';
 import type { PerformRunFunction } from '../run/run.ts';
 import { isStalenessMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
@@ -34,6 +33,11 @@ import {
   listOptionsAffecting,
   type RunFlags,
 } from '../../lib/options/values.ts';
+import { decideOutcome, provedNothingReason } from '../outcome/outcome.ts';
+import { outcomeMarkdown } from '../outcome/render.ts';
+import { demoteHeadings } from '../../report/markdown.ts';
+import { plural } from '../../lib/text.ts';
+import type { PublishedStaleReport } from './save.ts';
 
 /** The parsed options of `gong stale`, including those inherited from `gong run`. */
 export interface StaleFlags extends HistoryReadFlags, Omit<RunFlags, 'values' | 'readMode'> {
@@ -99,7 +103,7 @@ async function reportWorkloadsStaleness(
 ): Promise<ExperimentResult | undefined> {
   // These options apply to one history.
   if ((flags.csv ?? flags.model) !== undefined) return undefined;
-  const results: ExperimentResult[] = [];
+  const results: FileStaleness[] = [];
   for (const { directory } of listWorkloadDirectories(file) ?? []) {
     const { manifest } = await locateHistory(directory, flags);
     if (manifest !== undefined && isStalenessMeasurable(manifest))
@@ -109,14 +113,28 @@ async function reportWorkloadsStaleness(
   if (results.length === 0) return undefined;
   const json = { file, workloads: results.map((one) => one.json) };
   sendResult(control, json);
-  return { exit: worstExit(results.map(({ exit }) => exit)), json };
+  const outcome = decideOutcome(
+    [],
+    results.flatMap((one) => one.outcome.reasons),
+  );
+  const headline = `stale reads of ${plural(results.length, 'workload')}`;
+  const parts = results.map(({ markdown }) => demoteHeadings(markdown));
+  const { publishResult } = await import('../outcome/publish.ts');
+  await publishResult(control, {
+    outcome,
+    markdown: () => [outcomeMarkdown(headline, outcome), ...parts].join('\n'),
+    isSavingOptional: true,
+  });
+  return { exit: outcome.exit, json };
 }
+
+type FileStaleness = ExperimentResult & PublishedStaleReport;
 
 async function reportFileStaleness(
   files: readonly string[],
   flags: StaleFlags,
   control: ExperimentControl,
-): Promise<ExperimentResult> {
+): Promise<FileStaleness> {
   const file = files.join(' + ');
   const judge = parseStalenessThresholds(flags.threshold);
   const { staleness, manifest, directory, loaded } = await measureHistoryFile(files, flags, judge);
@@ -148,16 +166,21 @@ async function reportFileStaleness(
     wrapped(joinResultLines([file, ...formatStaleness(staleness)], thresholds)),
   );
   const isMeasured = hasMeasuredReads(staleness);
-  const exit = isMeasured
-    ? worstExit([EXIT.pass, ...thresholds.map(exitCodeOfThreshold)])
-    : EXIT.provedNothing;
-  await saveStaleness(
-    { files, staleness, thresholds, notes, exit, manifest, directory },
+  const reasons = isMeasured
+    ? thresholds.map((one) => ({
+        exit: exitCodeOfThreshold(one),
+        subject: file,
+        text: `threshold ${describeThreshold(one)}`,
+      }))
+    : [provedNothingReason(`no read in ${file} could be measured`)];
+  const outcome = decideOutcome([], reasons);
+  const published = await publishStaleness(
+    { files, staleness, thresholds, notes, outcome, manifest, directory },
     flags,
     control,
   );
   if (!isMeasured) sendNote(control, formatNoMeasuredReadsError(file));
-  return { exit, json };
+  return { ...published, exit: published.outcome.exit, json };
 }
 
 /** @throws UserError (`usage`, GONG-E171) for a threshold that is not about staleness */

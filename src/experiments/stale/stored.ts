@@ -3,13 +3,13 @@ import { z } from 'zod';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import { formatStalenessReport, type StaleReadsText } from '../../report/text/stale-reads.ts';
-import { RESULT_PAGES } from '../../results/paths.ts';
+import { RESULT_PAGES, RESULT_FILES } from '../../results/paths.ts';
 import { readStoredResult } from '../../results/stored-result.ts';
 import type { VisibilityData } from '../../report/html/visibility-charts.ts';
 
 /** The reports that belong to no single run have their directories in `results/stale-reads`. */
 export const STALE_REPORTS_DIRECTORY = 'stale-reads';
-export const STALE_FILE = 'stale.json';
+export const STALE_FILE: string = RESULT_FILES['stale-reads'].json;
 export const STALE_PAGE_FILE: string = RESULT_PAGES['stale-reads'];
 
 /** The contents of `stale.json`. Its size does not depend on the number of reads. */

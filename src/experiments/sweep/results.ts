@@ -1,12 +1,9 @@
-import { join } from 'node:path';
 import { shellQuote } from '../../lib/text.ts';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { listCombinations, type SweepDimension } from './matrix.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
-import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
-import { outcomeJunit, publishReports } from '../outcome/publish.ts';
+import { publishResult, saveResult } from '../outcome/publish.ts';
 import { decideOutcome, type FailureReason, type OverallOutcome } from '../outcome/outcome.ts';
-import { appendToJobSummary } from '../run/save.ts';
 import type { SweepDefinition } from './plan.ts';
 import { includeFailedReferences } from './sweep-run.ts';
 import { stringify } from 'csv-stringify/sync';
@@ -14,7 +11,6 @@ import { escapeSpreadsheetFormula } from '../../report/csv-cells.ts';
 import { runCsvFields, runCsvHeader } from '../compare/runs-csv.ts';
 import { formatSweepMarkdown, formatSweepText, renderSweepPage } from './page.ts';
 import { type RunsByNumber, summarizeSweep } from './summary.ts';
-import { markFinished } from '../outcome/unfinished.ts';
 import { buildCombinationLabels } from './sweep-report.ts';
 import {
   type ExperimentControl,
@@ -23,6 +19,7 @@ import {
   sendResult,
   wrapped,
 } from '../control.ts';
+import { outcomeJunit } from '../outcome/render.ts';
 
 /**
  * Writes `sweep.md`, `sweep.html`, `junit.xml`, `runs.csv` and `result.json`, and sends the result.
@@ -53,9 +50,8 @@ export async function publishSweep(
     repetition: pair,
     ...run,
   }));
-  const outcome = decideSweepOutcome(definition, done, problems);
   const named = metrics.map(({ name, title, unit }) => ({ metric: name, title, unit }));
-  const document = {
+  const toDocument = (outcome: OverallOutcome): object => ({
     schema: 1,
     directory: root,
     ...outcome,
@@ -69,33 +65,31 @@ export async function publishSweep(
     metrics: named,
     combinations,
     runs,
-  };
+  });
   const command = ['npx', 'gong', ...argv].map(shellQuote).join(' ');
   const startedAt = runs[0]?.startedAt ?? undefined;
-  const save = (name: string, content: string) => writeAtomically(join(root, name), content);
-  const exit = await publishReports(control, outcome, [
-    async () => {
-      await writeJson(join(root, 'result.json'), document);
-      await save('runs.csv', formatSweepCsv(definition.dimensions, metrics, done));
-      await save('sweep.md', formatSweepMarkdown(result, outcome, command));
-      await save(
-        'sweep.html',
-        await renderSweepPage(
+  const markdown = (outcome: OverallOutcome): string =>
+    formatSweepMarkdown(result, outcome, command);
+  const save = (outcome: OverallOutcome): Promise<string> =>
+    saveResult(root, 'sweep', {
+      json: toDocument(outcome),
+      markdown: markdown(outcome),
+      page: () =>
+        renderSweepPage(
           { definition, result, outcome, runs: [...done.values()], writtenAt: root },
           root,
         ),
-      );
-      control.onEvent({ type: 'page', file: join(root, 'sweep.html') });
-      await save('junit.xml', outcomeJunit(outcome, { command: 'sweep', startedAt }));
-      await markFinished(root);
-      await appendToJobSummary(join(root, 'sweep.md'));
-    },
-    () => {
-      sendResult(control, document, wrapped(formatSweepText(result, outcome)));
-      sendNote(control, `runs and reports (sweep.html, sweep.md, junit.xml, runs.csv): ${root}\n`);
-    },
-  ]);
-  return { exit, json: document };
+      others: {
+        'runs.csv': formatSweepCsv(definition.dimensions, metrics, done),
+        'junit.xml': outcomeJunit(outcome, { command: 'sweep', startedAt }),
+      },
+    });
+  const decided = decideSweepOutcome(definition, done, problems);
+  const { outcome } = await publishResult(control, { outcome: decided, markdown, save });
+  const json = toDocument(outcome);
+  sendResult(control, json, wrapped(formatSweepText(result, outcome)));
+  sendNote(control, `runs and reports (sweep.html, sweep.md, junit.xml, runs.csv): ${root}\n`);
+  return { exit: outcome.exit, json };
 }
 
 export function decideSweepOutcome(

@@ -1,4 +1,4 @@
-import { listTestedPrograms } from '../compare/comparison-report.ts';
+import { listTestedPrograms, describeTestedSubjects } from '../compare/comparison-report.ts';
 import type { SweepDefinition } from './plan.ts';
 import { listSweepMetrics } from './folder.ts';
 import { listCombinations } from './matrix.ts';
@@ -45,6 +45,7 @@ export function summarizeSweep(
     done: done.size,
     repeat,
     programs,
+    subjects: describeTestedSubjects(runs, definition.seed),
     method,
     unit,
   };

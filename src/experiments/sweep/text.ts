@@ -17,6 +17,8 @@ export interface SweepResult extends Pick<ComparisonResult, 'method' | 'unit'> {
   readonly done: number;
   readonly repeat: number;
   readonly programs: readonly string[];
+  /** What the runs have tested, as text. */
+  readonly subjects: readonly string[];
   /** Notes on the age and reliability of results that were reused from an earlier command. */
   readonly notes?: readonly string[];
 }
@@ -49,7 +51,7 @@ function describeWinners({ metrics, combinations }: SweepResult): readonly strin
 
 /** Returns the lines below the tables: the winners, disqualifications, errors and notes. */
 export function describeSweepDetails(result: SweepResult): readonly string[] {
-  const { combinations, cells, done, repeat, programs, notes = [] } = result;
+  const { combinations, cells, done, repeat, subjects, notes = [] } = result;
   return [
     ...describeWinners(result),
     ...combinations.flatMap(({ name, disqualified }) =>
@@ -59,7 +61,7 @@ export function describeSweepDetails(result: SweepResult): readonly string[] {
       const errors = formatErrorSummary(operations);
       return errors === undefined ? [] : [`errors of ${name}: ${errors}`];
     }),
-    ...programs.map((program) => `tested ${program}`),
+    ...subjects,
     ...describeMethod(result),
     ...notes,
     ...(done === cells

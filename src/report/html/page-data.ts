@@ -3,8 +3,6 @@ import { join } from 'node:path';
 import type { VerdictSeverity } from '../browser/chart-data.ts';
 import type { SuggestedCommand, PageData, SettingsTableRow, Table } from '../browser/data.ts';
 import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
-import { describePlantedBug } from '../../results/planted-bug.ts';
-import { formatProgram } from '../../results/program.ts';
 import { runHeadline } from '../cluster-findings.ts';
 import {
   formatRunCommand,
@@ -39,6 +37,7 @@ import { replaceFaults } from '../../lib/options/values.ts';
 import { buildConvergenceCharts } from './eventual.ts';
 import { viewVerdict } from '../verdicts/index.ts';
 import { readExcuseDecision } from '../../results/excuses.ts';
+import { describeSubject } from '../subject-facts.ts';
 
 const TABLE_ROWS_MAX = 100;
 
@@ -114,13 +113,14 @@ function verdictSeverityOf({ findings, verdict, outcome }: LoadedRunDirectory): 
 
 function formatRunHeaderFacts({ manifest, statistics }: LoadedRunDirectory): readonly string[] {
   const facts: string[] = [];
-  if (manifest?.plantedBug !== undefined) facts.push(describePlantedBug(manifest.plantedBug));
   if (manifest !== undefined) {
-    const { workload, seed, config, startedAt, gong } = manifest;
+    const { workload, config, startedAt, gong } = manifest;
+    const { warning, line } = describeSubject(manifest);
+    if (warning !== undefined) facts.push(warning);
     facts.push(
       `${workload} on ${describeNodes(manifest)} for ${formatManifestOptionValue(config, 'duration')}, ` +
         `reads ${formatManifestOptionValue(config, 'readMode')}, ${formatFaultsAndSettings(manifest)}`,
-      `tested ${formatProgram(manifest)}, seed ${seed}, started ${startedAt}, Gong ${gong}`,
+      `${line}, started ${startedAt}, Gong ${gong}`,
     );
   }
   if (statistics !== undefined) {

@@ -46,6 +46,8 @@ function renderBlock(block: Block): SafeHtml | undefined {
   switch (block.type) {
     case 'table':
       return renderTable(block);
+    case 'heading':
+      return escapedHtml`<h3>${block.title}</h3>`;
     case 'list':
       return renderList(block.items);
     case 'notes':

@@ -41,6 +41,8 @@ function toTextLines(block: Block, tables: TableOptions): readonly string[] {
       );
       return tables.indent === undefined ? [...lines, ''] : lines;
     }
+    case 'heading':
+      return [escape(block.title)];
     case 'list':
     case 'outcome':
       return block.items.map(escape);
@@ -72,7 +74,7 @@ export function formatPageAsMarkdown({
     ...[summary, ...outcome, ...facts].flatMap(toParagraphs),
     ...sections.flatMap(({ title, content }) => {
       const body = content.filter((block) => !isOutcome(block)).flatMap(toParagraphs);
-      const needsHeading = body.length > 0 && typeOf(content[0]) !== 'finding';
+      const needsHeading = body.length > 0 && typeOf(content.find(Boolean)) !== 'finding';
       return needsHeading ? [`## ${escapeMarkdown(title)}`, ...body] : body;
     }),
   ]);
@@ -97,6 +99,8 @@ function toParagraphs(block: Block): readonly string[] {
       const lines = markdownTable(header, shown, (i) => columns[i]?.isNumeric === true);
       return [lines.join('\n'), ...describeOmitted(rows.length - shown.length)];
     }
+    case 'heading':
+      return [`### ${escapeMarkdown(block.title)}`];
     case 'list':
       return toMarkdownList(block.items, block.markdownMax);
     case 'outcome':

@@ -11,6 +11,7 @@ import {
   describeMatch,
   toDiagnosedOperation,
 } from './tally.ts';
+import { capitalize } from '../../../lib/text.ts';
 
 const EXAMPLE_OPERATIONS_MAX = 12;
 const ZERO_CAUSE = 'a read of an absent key must return null, but the store returns the default 0';
@@ -128,7 +129,7 @@ export function tallyIsolationAnomaly(
   const common = knownAs ?? ISOLATION_ANOMALY_TITLES[name];
   const words = common ?? (name.startsWith('G') ? 'dependency cycle' : name.replaceAll('-', ' '));
   const isRepeated = words === name.replaceAll('-', ' ');
-  const title = `${words.charAt(0).toUpperCase()}${words.slice(1)}${isRepeated ? '' : ` (${name})`}`;
+  const title = `${capitalize(words)}${isRepeated ? '' : ` (${name})`}`;
   const example = (): DiagnosisExample => {
     // Stored verdicts of earlier versions have no lines, and aborted transactions no operation.
     const involved = transactions.slice(0, EXAMPLE_OPERATIONS_MAX).flatMap((text, i) => {
