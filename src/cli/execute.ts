@@ -10,10 +10,16 @@ import type {
   ExperimentEvent,
   EventText,
 } from '../experiments/control.ts';
-import { hasCaller, printJson, printError, sendToCaller } from './output.ts';
+import {
+  hasCaller,
+  printJson,
+  printError,
+  sendToCaller,
+  defuseWorkflowCommands,
+} from './output.ts';
 
 const render = (text: EventText, stream: OutputStream): string =>
-  typeof text === 'string' ? text : text(stream);
+  defuseWorkflowCommands(typeof text === 'string' ? text : text(stream));
 
 /** Runs an experiment as a command: prints its events, aborts it on a signal, and returns its exit code. */
 export async function executeExperiment(
@@ -35,7 +41,7 @@ export async function executeExperiment(
       case 'note':
         return block.printAbove(render(event.text, stderr));
       case 'progress':
-        return isLive ? block.draw(event.lines) : stderr.write(event.logText);
+        return isLive ? block.draw(event.lines) : stderr.write(render(event.logText, stderr));
       case 'text': {
         block.erase();
         if (isJson) return undefined;

@@ -42,7 +42,7 @@ export function printJson(document: object): void {
 /** Prints an error, and sends it to a parent that asked for it. `log` names the stack trace file. */
 export function printError(error: unknown, isVerbose: boolean, log?: string): void {
   const text = formatErrorForTerminal(error, log) + (isVerbose ? formatStack(error) : '');
-  process.stderr.write(text);
+  process.stderr.write(defuseWorkflowCommands(text));
   sendToCaller({ type: 'error', exit: exitCodeOf(error), code: explainError(error).code, text });
   if (process.env[SEND_ERRORS_ENV_VAR] !== '1') return;
   // The callback discards the error of a closed channel.
@@ -72,4 +72,12 @@ export async function flushOutput(): Promise<void> {
  */
 export function ignoreOutputErrors(): void {
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
+}
+
+/**
+ * Keeps text of a store from acting as a command of GitHub's runner, which obeys `::name::` after any
+ * indentation, and `##[name]` anywhere in a line.
+ */
+export function defuseWorkflowCommands(text: string): string {
+  return text.replaceAll(/^([^\S\n\r]*):(?=:[a-z])/gim, '$1: ').replaceAll('##[', '## [');
 }

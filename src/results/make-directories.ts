@@ -1,6 +1,7 @@
 import { mkdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { systemErrorCode } from '../lib/text.ts';
+import { makeFileWriteError } from './write-error.ts';
 
 /**
  * Creates a directory and its missing parents. Node's recursive `mkdir` loops forever if an
@@ -28,4 +29,11 @@ async function tryMakeDirectory(absolute: string): Promise<unknown> {
     const existing = await stat(absolute).catch(() => undefined);
     return existing?.isDirectory() === true ? undefined : error;
   }
+}
+
+/** @throws UserError (`infrastructure`, GONG-E041) */
+export async function makeDirectory(directory: string, fix?: string): Promise<void> {
+  await makeDirectories(directory).catch((cause: unknown) => {
+    throw makeFileWriteError(directory, cause, fix);
+  });
 }

@@ -4,7 +4,7 @@ import { mkdir, readlink, rename, rm, rmdir, symlink } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import { systemErrorCode } from '../lib/text.ts';
 import { type RunPaths, runPaths } from './paths.ts';
-import { makeDirectories } from './make-directories.ts';
+import { makeDirectories, makeDirectory } from './make-directories.ts';
 import { makeFileWriteError } from './write-error.ts';
 
 const UNIQUE_NAME_TRIES_MAX = 100;
@@ -93,7 +93,7 @@ export async function createComparisonDir(
     join(root, base ?? ''),
     join(root, base === other ? `${other}-2` : (other ?? '')),
   ] as const;
-  for (const folder of folders) await makeDirectories(folder);
+  for (const folder of folders) await makeDirectory(folder);
   return { root, folders };
 }
 

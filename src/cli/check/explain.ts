@@ -5,12 +5,12 @@ import { runPaths } from '../../results/paths.ts';
 import {
   writeHistoryExplanation,
   type ExplanationFileOptions,
-  makeDirectory,
   writeFailureDirectory,
 } from '../../report/failure/files.ts';
 import { isolationMarkdown } from '../../report/isolation/documents.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
+import { makeDirectory } from '../../results/make-directories.ts';
 
 /**
  * `gong check --explain`: writes the explanation into `directory` if given, otherwise into the

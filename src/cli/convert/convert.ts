@@ -14,7 +14,7 @@ import {
 } from '../../lib/failure-message.ts';
 import { type HistoryReadFlags, parseReadFlags } from '../../experiments/history/read-flags.ts';
 import { installShutdownHandlers } from '../signals.ts';
-import { makeDirectory } from '../../report/failure/files.ts';
+import { makeDirectory } from '../../results/make-directories.ts';
 
 export interface ConvertFlags extends HistoryReadFlags {
   /** The output file, or a directory that exists or ends with a slash. */

@@ -4,18 +4,18 @@ import { isDeepStrictEqual } from 'node:util';
 import { sumCounts } from '../../analysis/statistics/operation-counts.ts';
 import { defined } from '../../lib/assert.ts';
 import { EXIT, worstExit } from '../../lib/exit-codes.ts';
-import { usageError } from '../../lib/failure-message.ts';
+import { usageError, explainError } from '../../lib/failure-message.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { exitCodeName, readRunRecord } from '../../report/index.ts';
+import { exitCodeName, readRunRecord, type LoadedRunDirectory } from '../../report/index.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
 import { findShards } from '../../results/find-shards.ts';
 import { appendKeyLocation } from '../../results/key-locations.ts';
 import { type Manifest, readManifest, updateManifest } from '../../results/manifest.ts';
-import { runPaths } from '../../results/paths.ts';
+import { runPaths, type RunPaths } from '../../results/paths.ts';
 import { BENCH_SUITE_NAME, createRunDir } from '../../results/run-dir.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
-import { errorReason, isRetryableExit } from '../outcome/outcome.ts';
+import { errorReason, isRetryableExit, decideOutcome } from '../outcome/outcome.ts';
 import { sendErrors } from '../run/publish.ts';
 import { addShardMeasurements } from './add-shards.ts';
 import { type BenchJson, type BenchShard, readBenchJson } from './document.ts';
@@ -23,7 +23,14 @@ import { checkErrorRate } from './error-rate.ts';
 import { sumWrongReads } from './load/read-verifier.ts';
 import { reportBench } from './report.ts';
 import { listSubjectsOfFigures, parseBenchThresholds } from './thresholds.ts';
-import type { ExperimentControl, ExperimentResult, MergeFlags } from '../control.ts';
+import {
+  type ExperimentControl,
+  type ExperimentResult,
+  type MergeFlags,
+  sendResult,
+} from '../control.ts';
+import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
+import { publishResult } from '../outcome/publish.ts';
 
 interface StoredShard extends BenchShard {
   readonly directory: string;
@@ -68,7 +75,7 @@ export async function mergeBenchShards(
   directories: readonly string[],
   flags: MergeFlags,
   control: ExperimentControl,
-): Promise<ExperimentResult<BenchJson>> {
+): Promise<ExperimentResult> {
   const shards = await readShards(directories);
   const first = defined(shards[0], 'a directory without shards was accepted');
   requireOneBenchmark(first, shards);
@@ -85,26 +92,20 @@ export async function mergeBenchShards(
   const deciding = shards.filter((_, i) => exits[i] === worstExit(exits));
   const worst = deciding.find(({ json }) => json.verdict?.valid === false) ?? deciding[0] ?? first;
   const record = await readRunRecord(worst.directory);
-  const paths = await createRunDir({
-    resultsDir: flags.resultsDir,
-    suite: BENCH_SUITE_NAME,
-    seed: 'merged',
-    startedAt: new Date(),
-  });
+  let paths: RunPaths;
   try {
-    const filter = (source: string): boolean => !DERIVED_FILE_PATTERN.test(source);
-    await cp(realpathSync(worst.directory), paths.root, { recursive: true, filter });
-    // The last line is the outcome of one shard, which must not pass for that of the merge.
-    const log = await readFile(record.paths.cluster, 'utf8').catch(() => '');
-    const end = log.lastIndexOf('\n', record.outcome === undefined ? log.length : log.length - 2);
-    await writeFile(paths.cluster, log.slice(0, end + 1));
-  } catch (cause) {
-    throw makeFileWriteError(paths.root, cause);
+    paths = await copyDecidingShard(worst, record, shards, flags.resultsDir);
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    // A directory that cannot be written must not hide the violation of a shard.
+    control.onEvent({ type: 'error', error });
+    const outcome = decideOutcome(runs, [errorReason(error)]);
+    const markdown = (): string => outcomeMarkdown('the merged benchmark was not saved', outcome);
+    await publishResult(control, { outcome, markdown, isSavingOptional: true });
+    const json = { schema: 1, ...outcome, error: explainError(error) };
+    sendResult(control, json, outcomeText(outcome));
+    return { exit: outcome.exit, json };
   }
-  await updateManifest(paths.manifest, {
-    config: { ...worst.manifest.config, shards: first.count },
-  });
-  for (const { manifest } of shards) await appendKeyLocation(paths.root, manifest);
   const errors = finished.length < first.count ? [missingShardsError(first.count, finished)] : [];
   sendErrors(errors, { paths, control });
   const all = shards.map(({ json }) => json);
@@ -174,6 +175,36 @@ export async function mergeBenchShards(
 }
 
 /** Reads the shards in order. A parent directory may also have other benchmarks, which are skipped. */
+/** Creates the run directory of the merge. @throws UserError (`infrastructure`, GONG-E041) */
+async function copyDecidingShard(
+  worst: StoredShard,
+  record: LoadedRunDirectory,
+  shards: readonly StoredShard[],
+  resultsDir: string,
+): Promise<RunPaths> {
+  const paths = await createRunDir({
+    resultsDir,
+    suite: BENCH_SUITE_NAME,
+    seed: 'merged',
+    startedAt: new Date(),
+  });
+  try {
+    const filter = (source: string): boolean => !DERIVED_FILE_PATTERN.test(source);
+    await cp(realpathSync(worst.directory), paths.root, { recursive: true, filter });
+    // The last line is the outcome of one shard, which must not pass for that of the merge.
+    const log = await readFile(record.paths.cluster, 'utf8').catch(() => '');
+    const end = log.lastIndexOf('\n', record.outcome === undefined ? log.length : log.length - 2);
+    await writeFile(paths.cluster, log.slice(0, end + 1));
+  } catch (cause) {
+    throw makeFileWriteError(paths.root, cause);
+  }
+  await updateManifest(paths.manifest, {
+    config: { ...worst.manifest.config, shards: worst.count },
+  });
+  for (const { manifest } of shards) await appendKeyLocation(paths.root, manifest);
+  return paths;
+}
+
 async function readShards(directories: readonly string[]): Promise<readonly StoredShard[]> {
   const shards = new Map<string, StoredShard>();
   for (const parent of directories) {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { hasMetricValues, type MeasuredRun } from './comparison-report.ts';
+import { hasMetricValues, type MeasuredRun, describeTestedSubjects } from './comparison-report.ts';
 import type { MetricDefinition } from './metrics.ts';
 import {
   listSharedOptions,
@@ -173,9 +173,10 @@ export async function recordBaseline(
   const { outcome } = await publishResult(control, {
     outcome: decided,
     markdown: (final) =>
-      recorded === 0
-        ? outcomeMarkdown('no baseline was recorded', final)
-        : outcomeMarkdown('new baseline', final, describeSavedBaseline(file, recorded)),
+      outcomeMarkdown(recorded === 0 ? 'no baseline was recorded' : 'new baseline', final, [
+        ...describeTestedSubjects(runs, seed),
+        ...(recorded === 0 ? [] : describeSavedBaseline(file, recorded)),
+      ]),
     before: [
       writeBaseline,
       // A recorded baseline has no reports that would replace those of the unfinished result.

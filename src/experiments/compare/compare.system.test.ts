@@ -99,7 +99,7 @@ test('gong compare reads stored runs, and one run per variant is inconclusive', 
   // A results directory that cannot be written does not fail the comparison.
   const unwritable = ['--results-dir', file];
   const { exit, stdout, stderr } = await gong(monday ?? '', tuesday ?? '', '--json', ...unwritable);
-  expect(stderr).toContain('warning: comparison.html was not written');
+  expect(stderr).toContain('warning: the page was not written');
   expect(exit).toBe(2);
   expect(JSON.parse(stdout)).toMatchObject({
     schema: 1,

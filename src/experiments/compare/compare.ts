@@ -22,7 +22,12 @@ import {
 } from '../outcome/outcome.ts';
 import { locateProgram } from '../run/tested-program.ts';
 import { buildComparisonDocument } from './document.ts';
-import { formatComparisonMarkdown, formatComparisonText, describeComparisonPlan } from './text.ts';
+import {
+  formatComparisonMarkdown,
+  formatComparisonText,
+  describeComparisonPlan,
+  formatComparisonSummary,
+} from './text.ts';
 import { runPairsUntilConclusive, type ComparisonOptions } from './pairs.ts';
 import { planComparison, type CompareFlags } from './plan.ts';
 import { listVariantWarnings, SeriesRunner, type SeriesCommandLine } from './series.ts';
@@ -170,7 +175,7 @@ function prepareComparison(
   };
   return {
     outcome,
-    markdown: (final) => formatComparisonMarkdown(result, final, command),
+    markdown: (final) => formatComparisonSummary(result, final, command),
     before: [writeMarkdown],
   };
 }
@@ -185,7 +190,7 @@ function saveComparison(
   const json = buildComparisonDocument(result, { directory, outcome });
   return saveResult(directory, 'comparison', {
     json,
-    markdown: formatComparisonMarkdown(result, outcome, command),
+    markdown: formatComparisonSummary(result, outcome, command),
     page: () => renderComparisonPage(json, directory),
     others,
   });

@@ -11,6 +11,7 @@ import type { VariantRunOptions } from './series.ts';
 import { benchSettingsForManifest } from '../bench/config.ts';
 import { collectEffectiveSettings } from '../run/recorded-settings.ts';
 import { findPlannedIsolation } from '../../plan/run-plan.ts';
+import { outcomeHeading } from '../outcome/render.ts';
 
 export function describeComparisonPlan(
   { variants, metrics, ...choice }: ComparisonPlan,
@@ -63,4 +64,13 @@ export function formatComparisonMarkdown(
   const blocks = Object.values(buildComparisonBlocks(document));
   if (command !== undefined) blocks.push({ type: 'command', command });
   return `**${escapeMarkdown(document.sentence)}**\n\n${formatBlocksAsMarkdown(blocks)}`;
+}
+
+/** Returns `comparison.md`, which is also the job summary. */
+export function formatComparisonSummary(
+  result: ComparisonResult,
+  outcome: OverallOutcome,
+  command: string | undefined,
+): string {
+  return outcomeHeading('comparison', outcome) + formatComparisonMarkdown(result, outcome, command);
 }

@@ -21,8 +21,8 @@ import { addFailureReasons, makeInfraFailureReason } from '../outcome/outcome.ts
 import type { NightlyFinding, MergeableNightlyResult } from './result.ts';
 import { noNightlyRunError, readShard, type LoadedShardResult } from './read-shard.ts';
 import { type SavedNightlyRun, publishNightlyRun } from './save.ts';
-import { makeDirectory } from '../../report/failure/files.ts';
 import type { ExperimentControl } from '../control.ts';
+import { makeDirectory } from '../../results/make-directories.ts';
 
 /** The shards of one nightly run start within this time, which is half of a daily period. */
 const SHARD_START_WINDOW_MS = 12 * 3600 * 1000;
@@ -45,8 +45,7 @@ export function findFirstNightlyRun(directory: string): string | undefined {
  * run.
  *
  * @throws UserError (`usage`) GONG-E411 if a directory has no nightly run, GONG-E412 for shards of
- *   different suites, GONG-E413 for a duplicate shard, GONG-E561 if another suite failed;
- *   (`infrastructure`) GONG-E041
+ *   different suites, GONG-E413 for a duplicate shard, GONG-E561 if another suite failed
  */
 export async function mergeShards(
   directories: readonly string[],
@@ -73,18 +72,21 @@ export async function mergeShards(
   const night = (names.toSorted()[0] ?? '').replace(/-\d+-of-\d+$/, '');
   const startedAt = current.map((result) => result.startedAt).toSorted()[0] ?? '';
   const folder = path.join(nights, night);
-  await makeDirectory(folder);
-  const moved = [];
-  for (const shard of shards) {
-    const result = await relocateShardPaths(folder, shard);
+  const schedules: ScheduleCopies = new Map();
+  const moved = shards.map((shard) => {
+    const result = relocateShardPaths(folder, shard, schedules);
     const why = outdated.get(shard);
-    moved.push(why === undefined ? result : markShardOutdated(result, why));
-  }
+    return why === undefined ? result : markShardOutdated(result, why);
+  });
   const result = { ...joinShards(moved, night), startedAt };
   const log = new NightlyLog(path.join(nights, LOG_FILE));
-  log.importLogs(shards.map((shard) => path.join(shard.folder, '..', LOG_FILE)));
-  log.add({ type: 'merged', night, shards: names });
-  return publishNightlyRun(control, { folder, result }, log);
+  const importShards = async (): Promise<void> => {
+    await makeDirectory(folder);
+    await copySchedules(schedules);
+    log.importLogs(shards.map((shard) => path.join(shard.folder, '..', LOG_FILE)));
+    log.add({ type: 'merged', night, shards: names });
+  };
+  return publishNightlyRun(control, { folder, result }, log, { before: [importShards] });
 }
 
 function findShardLocations(directories: readonly string[]): readonly NightlyRunLocation[] {
@@ -176,12 +178,21 @@ function assertCompatibleShards(shards: readonly LoadedShardResult[]): void {
   }
 }
 
-/** Rewrites a shard's paths, which refer to another machine, and copies its schedule files. */
-async function relocateShardPaths(
+/** The source of each schedule file, by the path of its copy. */
+type ScheduleCopies = Map<string, string>;
+
+/** Rewrites a shard's paths, which refer to another machine, and adds its schedule files to `copies`. */
+function relocateShardPaths(
   folder: string,
-  shard: LoadedShardResult,
-): Promise<MergeableNightlyResult> {
-  const { folder: from, result } = shard;
+  { folder: from, result }: LoadedShardResult,
+  copies: ScheduleCopies,
+): MergeableNightlyResult {
+  const relocateSchedule = (file: string): string => {
+    const name = path.basename(file);
+    const to = path.join(folder, `shard-${result.shard.index}-${name}`);
+    copies.set(to, path.join(from, name));
+    return to;
+  };
   const relocate = <Located extends { readonly directory?: string }>(located: Located): Located => {
     const { directory = '', ...rest } = located;
     const localPath = path.join(from, '../..', ...directory.split(/[/\\]/).slice(-2));
@@ -193,11 +204,13 @@ async function relocateShardPaths(
   for (const finding of result.findings) {
     const again = finding.again && {
       ...finding.again,
-      command: await copyScheduleForCommand(finding.again.command, shard, folder),
+      command: finding.again.command.replace(SCHEDULE_PATH_PATTERN, (written) =>
+        shellQuote(relocateSchedule(written.replaceAll("'", ''))),
+      ),
     };
     const moved = finding.bisection && {
       ...finding.bisection,
-      replayFile: await copySchedule(finding.bisection.replayFile, shard, folder),
+      replayFile: relocateSchedule(finding.bisection.replayFile),
     };
     const bisection = moved && { bisection: { ...moved, commands: listBisectCommands(moved) } };
     findings.push({ ...finding, ...bisection, runs: finding.runs.map(relocate), again });
@@ -214,33 +227,14 @@ async function relocateShardPaths(
 
 const SCHEDULE_PATH_PATTERN = /(?<=--schedule )(?:'[^']*'|\S+)/;
 
-/** Copies the schedule file that a command names into `folder`, and returns the new command. */
-async function copyScheduleForCommand(
-  command: string,
-  shard: LoadedShardResult,
-  folder: string,
-): Promise<string> {
-  const [written] = SCHEDULE_PATH_PATTERN.exec(command) ?? [];
-  if (written === undefined) return command;
-  const to = await copySchedule(written.replaceAll("'", ''), shard, folder);
-  return command.replace(SCHEDULE_PATH_PATTERN, () => shellQuote(to));
-}
-
-/** Returns the path of the copy. */
-async function copySchedule(
-  file: string,
-  shard: LoadedShardResult,
-  folder: string,
-): Promise<string> {
-  const name = path.basename(file);
-  const from = path.join(shard.folder, name);
-  const to = path.join(folder, `shard-${shard.result.shard.index}-${name}`);
-  try {
-    if (existsSync(from)) await copyFile(from, to);
-  } catch (cause) {
-    throw makeFileWriteError(to, cause);
+async function copySchedules(copies: ScheduleCopies): Promise<void> {
+  for (const [to, from] of copies) {
+    try {
+      if (existsSync(from)) await copyFile(from, to);
+    } catch (cause) {
+      throw makeFileWriteError(to, cause);
+    }
   }
-  return to;
 }
 
 /** Rejects a merge that would hide another suite's failure. @throws UserError GONG-E561 */

@@ -13,24 +13,19 @@ import { decideNightlyOutcome, findStallExit } from './outcome.ts';
 import { summarizeNightlyRun } from './result.ts';
 import { removeOldResults } from './remove-old.ts';
 import { createChildJobRunner, type JobRunner } from './run-job.ts';
-import {
-  sendDefusedNote,
-  refreshNightlyPages,
-  type SavedNightlyRun,
-  publishNightlyRun,
-} from './save.ts';
+import { refreshNightlyPages, type SavedNightlyRun, publishNightlyRun } from './save.ts';
 import { type ResolvedSuite, toRunFlags } from './suite.ts';
 import { ARGV_SOURCE_ENV_VAR } from '../run/manifest.ts';
 import { gongRevision } from '../run/revision.ts';
 import { takeWebhookFromEnv } from './digest.ts';
-import { makeDirectory } from '../../report/failure/files.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { digestInputs } from '../sweep/inputs.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
-import { type ExperimentControl, sendStart } from '../control.ts';
+import { type ExperimentControl, sendStart, sendNote } from '../control.ts';
 import { interruptExit } from '../../lib/exit-codes.ts';
 import type { Shard } from '../../lib/shard.ts';
 import { planSoleWorkload } from '../../plan/run-plan.ts';
+import { makeDirectory } from '../../results/make-directories.ts';
 
 /** The same command resumes an unfinished nightly run within this time. */
 const RESUME_WINDOW_MS = 24 * 3600 * 1000;
@@ -62,7 +57,7 @@ export async function runNightlySuite(
   process.env[ARGV_SOURCE_ENV_VAR] = `${suite.file ?? 'gong nightly'}, suite ${suite.name}`;
   const versions = await computeVersionHashes(suite.combinations, revision);
   sendStart(control, 'healing faults and saving the current run, then stopping the suite');
-  const sendDigest = takeWebhookFromEnv((text) => sendDefusedNote(control, text));
+  const sendDigest = takeWebhookFromEnv((text) => sendNote(control, text));
   const runJob = createChildJobRunner({ resultsDir, suite: suite.name });
   const nightly = { ...options, ...versions, commit: await readCommit(), runJob };
   const saved = await startOrResumeNightly(nightly, control);
@@ -81,7 +76,7 @@ export async function startOrResumeNightly(
 ): Promise<SavedNightlyRun> {
   const { suite, shard, resultsDir, retentionMs, versionOf, buildOf, runJob, commit } = options;
   const { signal } = control;
-  const report = (text: string): void => sendDefusedNote(control, text);
+  const report = (text: string): void => sendNote(control, text);
   const nights = path.join(resultsDir, 'nights');
   const lock = path.join(nights, `.${suite.name}-${shard.index}-of-${shard.count}`);
   await makeDirectory(lock);

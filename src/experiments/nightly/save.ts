@@ -65,16 +65,11 @@ export async function refreshNightlyPages(
   }
 }
 
-/** Sends a note, and defuses `##[command]`, which GitHub's runner obeys anywhere. */
-export function sendDefusedNote(control: ExperimentControl, text: string): void {
-  sendNote(control, text.replaceAll('##[', '## ['));
-}
-
 export function sendNightlyResult(
   control: ExperimentControl,
   { folder, result }: SavedNightlyRun,
 ): ExperimentResult<NightlyResult> {
   sendResult(control, result, nightlyMarkdown(result));
-  sendDefusedNote(control, `\n${outcomeText(result)}exit ${result.exit}   ${folder}\n`);
+  sendNote(control, `\n${outcomeText(result)}exit ${result.exit}   ${folder}\n`);
   return { exit: result.exit, json: result };
 }

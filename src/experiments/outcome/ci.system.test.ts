@@ -92,12 +92,12 @@ async function mergeSweep(job: Job, next: readonly string[]) {
   return job.enter().script([], 'merge', parts);
 }
 
-async function mergeBench(job: Job, shards: readonly string[]) {
+async function mergeBench(job: Job, shards: readonly string[], next: readonly string[] = []) {
   const parts = path.join(job.root, 'parts');
   const start = `--start-at=${Math.round(Date.now() / 1000) + 600}`;
   const args = [...SCRIPTED_BENCH_ARGS, '--endpoints=http://127.0.0.1:1', start];
   for (const shard of shards)
-    await job.script([], ...args, '--shard', shard, '--results-dir', parts);
+    await job.script(next, ...args, '--shard', shard, '--results-dir', parts);
   return job.enter().script([], 'merge', parts);
 }
 
@@ -191,6 +191,7 @@ describe('a command appends one job summary, and annotates errors only if it fai
     const output = await act(job);
     expect(output.exit, output.stderr).toBe(exit);
     expect(job.read('job.md')).toBe(job.readResult(file));
+    expect(job.read('job.md').match(/^# /gm)).toHaveLength(1);
     expect(listErrors(output).length > 0).toBe(exit !== 0);
     expect(listErrors(output).join()).not.toContain('inner run');
   });
@@ -250,6 +251,31 @@ describe('a job summary that cannot be written', () => {
     expect([output.exit, listErrors(output).length > 0]).toEqual([exit, exit !== 0]);
     expect((await listResultExits(job))[0]).toBe(exit);
   });
+});
+
+test.for([
+  ['a sweep', 75, (job: Job) => mergeSweep(job, [])],
+  ['a sweep', 1, (job: Job) => mergeSweep(job, ['violation'])],
+  ['a benchmark', 75, (job: Job) => mergeBench(job, ['1/2', '2/2'])],
+  ['a benchmark', 1, (job: Job) => mergeBench(job, ['1/2', '2/2'], ['violation'])],
+  ['a night', 75, (job: Job) => mergeNight(job, {})],
+  ['a night', 6, (job: Job) => mergeNight(job, CRASH)],
+] as const)('a merge of %s that cannot be saved exits with %d', async ([, exit, act]) => {
+  using job = new Job();
+  job.write('results', 'a file');
+  const output = await act(job);
+  expect([output.exit, output.stderr]).toEqual([exit, expect.stringContaining('GONG-E041')]);
+  expect(listErrors(output)[0]).toContain(`::exit ${exit} `);
+  expect(job.read('job.md')).toContain(`- exit ${exit} `);
+});
+
+test('the log of a crashed node cannot issue workflow commands', () => {
+  using job = new Job();
+  const output = job
+    .enter()
+    .real(...RUN, '--set', 'crash=lost\n::notice::forged\n##[notice]forged');
+  expect([output.exit, output.stdout]).toEqual([6, expect.stringContaining(': :notice::forged')]);
+  expect(output.stdout + output.stderr).not.toMatch(/^\s*::notice|##\[notice/m);
 });
 
 async function listResultExits(job: Job): Promise<readonly (number | null)[]> {

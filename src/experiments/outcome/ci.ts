@@ -20,7 +20,11 @@ export async function appendJobSummary(
   try {
     await appendFile(file, text);
   } catch (cause) {
-    throw makeFileWriteError(file, cause);
+    throw makeFileWriteError(
+      file,
+      cause,
+      'set GITHUB_STEP_SUMMARY to a writable file, or unset it',
+    );
   }
 }
 

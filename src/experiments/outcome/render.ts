@@ -1,6 +1,6 @@
 import { exitCodeName } from '../../report/index.ts';
 import { type JunitTestSuite, type TestCase, suiteElement } from '../../report/junit-elements.ts';
-import { sanitizeLine, truncate } from '../../report/markdown.ts';
+import { sanitizeLine, truncate, escapeMarkdown } from '../../report/markdown.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import type { ExcusedRunsSummary, FailureReason, OverallOutcome } from './outcome.ts';
 import { plural } from '../../lib/text.ts';
@@ -8,7 +8,7 @@ import type { Block } from '../../report/result-page.ts';
 import { STORE_FAILURE_EXIT_CODES, toneOfExit } from '../../report/text/exit.ts';
 import type { Annotation } from '../../report/annotations.ts';
 import { serializeXmlDocument } from '../../report/xml.ts';
-import { formatPageAsMarkdown } from '../../report/text/result-page.ts';
+import { formatBlocksAsMarkdown } from '../../report/text/result-page.ts';
 
 /** Returns `exit 3 (threshold broken): new, 6 of 8 runs: threshold p99 < 400ms failed: 603 ms`. */
 function describeFailureReason(reason: FailureReason): string {
@@ -46,17 +46,20 @@ export function outcomeBlock(outcome: OverallOutcome): Block {
   return { type: 'outcome', tone: isPassed ? 'doubt' : toneOfExit(outcome.exit), title, items };
 }
 
+/** Returns the first line of a job summary, and the empty line after it. */
+export function outcomeHeading(headline: string, { exit }: OverallOutcome): string {
+  return `# Gong: ${escapeMarkdown(headline)} (exit ${exit}, ${exitCodeName(exit)})\n\n`;
+}
+
 /** Returns the summary of a command that has no page. */
 export function outcomeMarkdown(
   headline: string,
   outcome: OverallOutcome,
   facts: readonly string[] = [],
 ): string {
-  return formatPageAsMarkdown({
-    headline: `Gong: ${headline} (exit ${outcome.exit}, ${exitCodeName(outcome.exit)})`,
-    facts,
-    sections: [{ id: 'outcome', title: 'Outcome', content: [outcomeBlock(outcome)] }],
-  });
+  return (
+    outcomeHeading(headline, outcome) + formatBlocksAsMarkdown([outcomeBlock(outcome), ...facts])
+  );
 }
 
 /** Returns an error per reason and a warning per excused subject. */

@@ -69,7 +69,7 @@ function buildStalePage(report: StoredStaleReport, directory: string): ResultPag
     label: kept ? text : `${text} (broken)`,
   }));
   return {
-    headline: `Stale reads: ${exit === EXIT.pass ? '' : `${exitCodeName(exit)} in `}${store?.program ?? subject}`,
+    headline: `Stale reads: ${exit === EXIT.pass ? '' : `${exitCodeName(exit)} in ${comparison ? 'a comparison of ' : ''}`}${store?.program ?? subject}`,
     // A measurement that succeeded is no verdict on the store.
     ...(exit !== EXIT.pass && { tone: toneOfExit(toKnownExitCode(exit)) }),
     summary,

@@ -12,7 +12,11 @@ import {
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import type { RunFlags } from '../../lib/options/values.ts';
 import { writeStaleCsv } from '../../report/stale-csv.ts';
-import { describeReadGuarantees, formatStalenessReport } from '../../report/text/stale-reads.ts';
+import {
+  describeReadGuarantees,
+  formatStalenessReport,
+  listCaveats,
+} from '../../report/text/stale-reads.ts';
 import { formatTable } from '../../report/text/table.ts';
 import { describeResolution, describeVisibility } from '../../report/text/visibility.ts';
 import { describeThreshold } from '../../report/thresholds.ts';
@@ -122,7 +126,9 @@ export async function publishStaleness(
       subject: name,
       summary,
       answers:
-        summary === history.headline ? [] : [...answers, ...describeReadGuarantees(staleness)],
+        summary === history.headline
+          ? []
+          : [...listCaveats(staleness), ...answers, ...describeReadGuarantees(staleness)],
       ...(manifest && { store: describeStore(manifest) }),
       notes: [
         ...(manifest === undefined ? [] : listSubjectLines(manifest)),

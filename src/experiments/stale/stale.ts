@@ -104,11 +104,16 @@ async function reportWorkloadsStaleness(
   // These options apply to one history.
   if ((flags.csv ?? flags.model) !== undefined) return undefined;
   const results: FileStaleness[] = [];
+  const skipped: string[] = [];
   for (const { directory } of listWorkloadDirectories(file) ?? []) {
     const { manifest } = await locateHistory(directory, flags);
     if (manifest !== undefined && isStalenessMeasurable(manifest))
       results.push(await reportFileStaleness([directory], flags, nestControl(control)));
-    else sendNote(control, `${directory}: the staleness of this workload cannot be measured\n`);
+    else {
+      const note = `${directory}: the staleness of this workload cannot be measured`;
+      skipped.push(note);
+      sendNote(control, `${note}\n`);
+    }
   }
   if (results.length === 0) return undefined;
   const json = { file, workloads: results.map((one) => one.json) };
@@ -122,7 +127,7 @@ async function reportWorkloadsStaleness(
   const { publishResult } = await import('../outcome/publish.ts');
   await publishResult(control, {
     outcome,
-    markdown: () => [outcomeMarkdown(headline, outcome), ...parts].join('\n'),
+    markdown: () => [outcomeMarkdown(headline, outcome, skipped), ...parts].join('\n'),
     isSavingOptional: true,
   });
   return { exit: outcome.exit, json };

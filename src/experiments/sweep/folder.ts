@@ -8,7 +8,7 @@ import type { MetricDefinition } from '../compare/metrics.ts';
 import { selectMetrics } from '../compare/select-metrics.ts';
 import type { SweepRun } from './sweep-run.ts';
 import { describeHardware } from '../../results/machine.ts';
-import { makeDirectories } from '../../results/make-directories.ts';
+import { makeDirectory } from '../../results/make-directories.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -82,7 +82,7 @@ export class SweepStore {
   }
 
   async initialize(definition: SweepDefinition): Promise<void> {
-    await makeDirectories(join(this.root, 'cells'));
+    await makeDirectory(join(this.root, 'cells'));
     await writeJson(join(this.root, 'sweep.json'), definition);
   }
 
@@ -102,7 +102,7 @@ export class SweepStore {
     const parent = join(dirname(this.root), '..', ARCHIVED_SWEEPS_SUITE);
     const timestamp = new Date().toISOString().replaceAll(/[-:.]/g, '');
     const aside = join(parent, `${basename(this.root)}-${timestamp}`);
-    await makeDirectories(parent);
+    await makeDirectory(parent);
     await rename(this.root, aside).catch((cause: unknown) => {
       throw makeFileWriteError(aside, cause);
     });

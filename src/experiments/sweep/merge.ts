@@ -53,9 +53,11 @@ export async function runMergeCommand(
   const isInput = shards.some((shard) => resolve(shard.root) === resolve(root));
   if (!isInput && existsSync(root))
     await continueOrArchiveEarlierMerge(folder, definition, done, control);
-  await folder.initialize(definition);
-  await markUnfinished(root, 'sweep', decideSweepOutcome(definition, done));
-  for (const [number, run] of done) await folder.saveRun(number, run);
+  const saveRuns = async (): Promise<void> => {
+    await folder.initialize(definition);
+    await markUnfinished(root, 'sweep', decideSweepOutcome(definition, done));
+    for (const [number, run] of done) await folder.saveRun(number, run);
+  };
   const cells = countSweepRuns(definition);
   const missing = `${cells - done.size} of ${cells} runs are missing: a shard was not given, or did not finish`;
   return publishSweep(root, definition, {
@@ -64,6 +66,7 @@ export async function runMergeCommand(
     cells,
     argv,
     control,
+    saveRuns,
     problems: done.size < cells ? [makeInfraFailureReason(missing)] : [],
   });
 }

@@ -1,4 +1,4 @@
-import { shellQuote } from '../../lib/text.ts';
+import { shellQuote, plural } from '../../lib/text.ts';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { listCombinations, type SweepDimension } from './matrix.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
@@ -19,7 +19,7 @@ import {
   sendResult,
   wrapped,
 } from '../control.ts';
-import { outcomeJunit } from '../outcome/render.ts';
+import { outcomeJunit, outcomeHeading } from '../outcome/render.ts';
 
 /**
  * Writes `sweep.md`, `sweep.html`, `junit.xml`, `runs.csv` and `result.json`, and sends the result.
@@ -37,6 +37,8 @@ export async function publishSweep(
     readonly argv: readonly string[];
     readonly control: ExperimentControl;
     readonly problems: readonly FailureReason[];
+    /** Stores the runs of a merge. */
+    readonly saveRuns?: () => Promise<void>;
   },
 ): Promise<ExperimentResult> {
   const { reused, warnings = [], cells, argv, control, problems } = options;
@@ -68,8 +70,11 @@ export async function publishSweep(
   });
   const command = ['npx', 'gong', ...argv].map(shellQuote).join(' ');
   const startedAt = runs[0]?.startedAt ?? undefined;
+  const { shard } = definition;
+  const part = shard ? `, shard ${shard.index}/${shard.count}` : '';
+  const headline = `sweep of ${plural(combinations.length, 'combination')}${part}`;
   const markdown = (outcome: OverallOutcome): string =>
-    formatSweepMarkdown(result, outcome, command);
+    outcomeHeading(headline, outcome) + formatSweepMarkdown(result, outcome, command);
   const save = (outcome: OverallOutcome): Promise<string> =>
     saveResult(root, 'sweep', {
       json: toDocument(outcome),
@@ -85,7 +90,12 @@ export async function publishSweep(
       },
     });
   const decided = decideSweepOutcome(definition, done, problems);
-  const { outcome } = await publishResult(control, { outcome: decided, markdown, save });
+  const { outcome } = await publishResult(control, {
+    outcome: decided,
+    markdown,
+    save,
+    before: options.saveRuns ? [options.saveRuns] : [],
+  });
   const json = toDocument(outcome);
   sendResult(control, json, wrapped(formatSweepText(result, outcome)));
   sendNote(control, `runs and reports (sweep.html, sweep.md, junit.xml, runs.csv): ${root}\n`);

@@ -7,10 +7,9 @@ import { STDIN_PATH } from '../../analysis/histories/source.ts';
 import { renderExplanationFiles, type FailureWithHistoryFiles } from './document.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { LineWriter } from '../../results/line-writer.ts';
-import { makeDirectories } from '../../results/make-directories.ts';
+import { makeDirectory } from '../../results/make-directories.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
-import { makeFileWriteError } from '../../results/write-error.ts';
 import { serializeXmlDocument } from '../xml.ts';
 import { renderMessageDiagram } from './message-diagram.ts';
 import { CounterexampleHistory } from './minimal-history.ts';
@@ -100,13 +99,6 @@ export async function writeHistoryExplanation(
   }
   await writeExplanation({ directory, stem }, verdict, minimal);
   return file;
-}
-
-/** @throws UserError (`infrastructure`, GONG-E041) */
-export async function makeDirectory(directory: string, fix?: string): Promise<void> {
-  await makeDirectories(directory).catch((cause: unknown) => {
-    throw makeFileWriteError(directory, cause, fix);
-  });
 }
 
 /** @param files - the file name of each key's full history, if those were written */
