@@ -197,3 +197,13 @@ test('an epoch that cannot be read is a stall, and does not block the reads of l
     { severity: 'stall', sentence: expect.stringMatching(/final reads of \d+ keys .*: corrupt$/) },
   ]);
 });
+
+test('an epoch counts as read if its final read fails, and is repeated key by key', async () => {
+  const run = await runTransactions((_, steps) =>
+    steps.length > 1 && steps.every(([kind]) => kind === 'r')
+      ? { type: 'info', error: 'the connection closed' }
+      : undefined,
+  );
+  expect(run.gateFailures).toEqual([]);
+  expect(run.epochs?.unread).toBe(0);
+});

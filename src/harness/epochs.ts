@@ -8,6 +8,7 @@ import type { ClientRouter } from './client-router.ts';
 import type { FinalReadsOptions } from './interpreter/final-reads.ts';
 import { LogicalClient } from './interpreter/logical-client.ts';
 import type { ClientDependencies } from './interpreter/ports.ts';
+import { listKeys } from './unread-keys.ts';
 
 /** About 20,000 transactions, which the checker decides in a fraction of a second. */
 const EPOCH_BYTES_MAX = 8 * 1024 ** 2;
@@ -77,7 +78,8 @@ export class EpochSchedule {
   #nextProcess = FIRST_READER_PROCESS;
   /** Oldest first. Empty until the final reads are listed. */
   #finalEpochs: readonly FinalEpoch[] = [];
-  readonly #servedAtEnd = new Set<Invocation>();
+  /** The keys that a final read has returned. A failed read is repeated key by key. */
+  readonly #servedAtEnd = new Set<string>();
 
   constructor(options: EpochOptions) {
     this.#options = options;
@@ -121,7 +123,9 @@ export class EpochSchedule {
     return {
       invocations: epochs.flatMap(({ reads }) => reads),
       startsSession: (read) => firstReads.has(read),
-      onServed: (read) => void this.#servedAtEnd.add(read),
+      onServed: (read) => {
+        for (const key of listKeys(read)) this.#servedAtEnd.add(key);
+      },
     };
   }
 
@@ -135,14 +139,15 @@ export class EpochSchedule {
     if (this.#ended === 0) return [];
     return this.#finalEpochs
       .filter(({ reads, servedEarlier }) => reads.length > 0 && servedEarlier === 0)
-      .filter(({ reads }) => !reads.some((read) => this.#servedAtEnd.has(read)))
+      .filter(({ reads }) => !reads.flatMap(listKeys).some((key) => this.#servedAtEnd.has(key)))
       .map(({ epoch }) => epoch);
   }
 
   /** Returns undefined if the run had a single epoch. */
   describeCoverage(): EpochReadCoverage | undefined {
     if (this.#ended === 0) return undefined;
-    const isServed = (read: Invocation): boolean => this.#servedAtEnd.has(read);
+    const isServed = (read: Invocation): boolean =>
+      listKeys(read).every((key) => this.#servedAtEnd.has(key));
     const epochs = this.#finalEpochs;
     return {
       repeatedReads: this.#repeatedReads,

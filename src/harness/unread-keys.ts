@@ -168,7 +168,7 @@ export class UnreadKeyTracker {
 }
 
 /** Returns the key of a read, or the keys in the steps of a transaction. */
-function listKeys({ f, key, value }: Invocation): readonly string[] {
+export function listKeys({ f, key, value }: Invocation): readonly string[] {
   if (key !== undefined) return [key];
   const steps = f === 'txn' ? asArrayOrEmpty(value) : [];
   return steps.map((step) => asArrayOrEmpty(step)[1]).filter((name) => typeof name === 'string');
