@@ -31,6 +31,8 @@ export class ScratchProject implements Disposable {
     return spawnSync(process.execPath, [GONG_CLI_PATH, ...args], {
       cwd: this.root,
       encoding: 'utf8',
+      // The JSON of a run grows with the speed of the machine.
+      maxBuffer: Infinity,
     });
   }
 
