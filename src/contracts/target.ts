@@ -9,6 +9,7 @@ import type { NemesisDefinition } from './custom-nemesis.ts';
 import type { Footprint, FootprintDefinition } from './footprint.ts';
 import type { NodeId } from './names.ts';
 import type { ServerAccess, ServerAddresses, ServerDefinition, UsedServers } from './servers.ts';
+import type { TopologyAccess } from './topology.ts';
 
 /** The addresses of a node, as one node of the cluster must use them. */
 export interface NodeAddresses {
@@ -564,6 +565,8 @@ export interface Target extends TargetTraits {
   readonly name: string;
   /** The supported read modes, the default first. */
   readonly readModes: readonly string[];
+  /** The read mode of the store's own client without any option, if that is not the first mode. */
+  readonly unconfiguredReadMode?: string;
   /**
    * The operation functions that its clients implement. A workload that needs others is rejected.
    */
@@ -631,6 +634,8 @@ export interface Target extends TargetTraits {
    * replicas. The load waits for that, at most for the time to start. Requires `readServerSettings`.
    */
   isReplicated?(urls: readonly string[], timeoutNs: number): Promise<boolean>;
+  /** With `--endpoints`: who replicates from whom. Absent if no write can harm the replication. */
+  readonly topology?: TopologyAccess;
   /** With `--endpoints`: the data of a run and of the user. Absent if Gong does not know the store. */
   readonly footprint?: Footprint;
   /** The models whose data has a replication group of its own. Their workloads share no run. */

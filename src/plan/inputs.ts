@@ -11,6 +11,7 @@ import { type LoadedSystem, loadSystem } from './load-system.ts';
 import type { RunPurpose } from './purpose.ts';
 import { loadRequestedWorkloads, type RequestedWorkload } from './requested-workloads.ts';
 import { type LoadedNemeses, loadFaultFiles } from './user-code/custom-nemesis.ts';
+import type { Topology } from '../contracts/topology.ts';
 
 /** What the caller of the planner adds to the options. */
 export interface PlanRequest {
@@ -18,12 +19,14 @@ export interface PlanRequest {
   readonly purpose?: RunPurpose | undefined;
   /** The result of `Target.readServerSettings`; undefined until the servers have reported. */
   readonly reported?: Readonly<Record<string, string>> | undefined;
+  /** The result of `TopologyAccess.read`; undefined until the servers have reported. */
+  readonly topology?: Topology | undefined;
   /** The prefix of another process, whose keys this one uses. */
   readonly keyPrefix?: string | undefined;
 }
 
 /** Everything from which a plan is derived. Files and programs are loaded only for these inputs. */
-export interface PlanInputs extends Pick<PlanRequest, 'reported'> {
+export interface PlanInputs extends Pick<PlanRequest, 'reported' | 'topology'> {
   readonly flags: RunFlags;
   readonly purpose: RunPurpose;
   readonly seed: string;
@@ -42,7 +45,7 @@ export interface PlanInputs extends Pick<PlanRequest, 'reported'> {
 /** @throws UserError (`usage`) */
 export async function loadPlanInputs(
   flags: RunFlags,
-  { purpose = 'test', reported, keyPrefix }: PlanRequest,
+  { purpose = 'test', reported, topology, keyPrefix }: PlanRequest,
 ): Promise<PlanInputs> {
   const workloads = await loadRequestedWorkloads(flags);
   validateSuiteName(flags.suite);
@@ -52,6 +55,7 @@ export async function loadPlanInputs(
     flags,
     purpose,
     reported,
+    topology,
     seed: flags.seed ?? randomSeed(),
     durationNs: parseDurationFlag('--duration', flags.duration),
     system,

@@ -27,6 +27,8 @@ import { isMeasurement } from './purpose.ts';
 import { parseReplicasBehind } from './replicas.ts';
 import { describeUnappliedSettings } from './unapplied-settings.ts';
 import { loadDeclaredFaults } from './user-code/custom-nemesis.ts';
+import type { Topology } from '../contracts/topology.ts';
+import { parsePrimaryFlag } from './topology.ts';
 
 /** The store, its nodes and its network. Its `target` has the settings and the key prefix of the run. */
 export interface SystemUnderTest extends LoadedSystem {
@@ -37,6 +39,10 @@ export interface SystemUnderTest extends LoadedSystem {
   readonly settings: Readonly<Record<string, string>>;
   /** See `PromiseContext.serverSettings`. */
   readonly serverSettings: Readonly<Record<string, string>> | undefined;
+  /** Undefined until the servers of `--endpoints` have reported. */
+  readonly topology: Topology | undefined;
+  /** The endpoint that `--primary` names. */
+  readonly statedPrimary: string | undefined;
   readonly readFrom: ReadRoutingMode;
   /** `HarnessOptions` documents this field and the next. */
   readonly replicasBehind: readonly string[];
@@ -59,7 +65,7 @@ const NODE_COUNT_BOUNDS = { min: 1, max: NODE_COUNT_MAX };
  * @throws UserError (`usage`)
  */
 export function configureSystem(inputs: PlanInputs): SystemUnderTest {
-  const { flags, system: loaded, reported = {} } = inputs;
+  const { flags, system: loaded, reported = {}, topology } = inputs;
   const { clusterKind, explicitSettings, namedSettings, replacedSettings } = loaded;
   const resolved = Object.entries(
     loaded.target.resolveSettings({ ...clusterKind.impliedSettings, ...explicitSettings }),
@@ -74,6 +80,7 @@ export function configureSystem(inputs: PlanInputs): SystemUnderTest {
     requireSeparateNodes(flags.start, nodes, flags.basePort);
   const names = clusterKind.nameNodes?.(nodes) ?? nameNodes(nodes);
   const target = configureTarget(loaded.target, { ...loaded, settings, nodes });
+  if (topology !== undefined) target.topology?.adopt(topology);
   const { survives } = target;
   const capabilities = supportedCapabilities(clusterKind, { ...loaded.target, survives });
   const cluster = { ...loaded, target, settings, nodes, capabilities };
@@ -88,6 +95,8 @@ export function configureSystem(inputs: PlanInputs): SystemUnderTest {
     target: wrapTarget(target, inputs),
     spares,
     serverSettings: isReported ? reported : undefined,
+    topology,
+    statedPrimary: parsePrimaryFlag(flags, cluster),
     readFrom: requireOneOf('--read-from', flags.readFrom, READ_ROUTING_MODES),
     replicasBehind: parseReplicasBehind(flags.replicasBehind, names),
     checksSetup:
@@ -101,7 +110,11 @@ export function configureSystem(inputs: PlanInputs): SystemUnderTest {
     }),
     roundTrips,
     storageModel: parseStorageModel(flags, cluster),
-    warnings: [...loaded.warnings, ...describeUnappliedSettings(target, namedSettings, flags)],
+    warnings: [
+      ...loaded.warnings,
+      ...(topology?.warnings ?? []),
+      ...describeUnappliedSettings(target, namedSettings, flags),
+    ],
   };
 }
 

@@ -65,6 +65,9 @@ function withoutServers(target: Target): Target {
     ...(footprint && {
       footprint: { ...footprint, findVolatileData: async () => {}, readQuotas: async () => [] },
     }),
+    ...(target.topology && {
+      topology: { read: async () => ({ servers: [], summary: [], warnings: [] }), adopt() {} },
+    }),
     isReplicated: async () => true,
     probe: async (url) => ({ role: url.endsWith(':1') ? 'leader' : 'follower' }),
     connect: (_url, { model }) => ({

@@ -102,8 +102,8 @@ async function loadAndMeasure(
     run.system.clusterKind.runsLocalPrograms,
   );
   await using owned = new AsyncDisposableStack();
-  const [{ seed, purpose }, { keyPrefix, serverSettings: reported }] = [run, run.system];
-  const recipe = { flags: { ...config.runFlags, seed }, purpose, keyPrefix, reported };
+  const [{ seed, purpose }, { keyPrefix, serverSettings: reported, topology }] = [run, run.system];
+  const recipe = { flags: { ...config.runFlags, seed }, purpose, keyPrefix, reported, topology };
   const processes = Array.from({ length: config.hasWorkerProcesses ? config.workers : 0 }, () =>
     owned.use(new LoadProcess(recipe)),
   );

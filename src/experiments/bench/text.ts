@@ -37,6 +37,7 @@ import { describeDataSet } from './data-set.ts';
 import { describeDrift, findDrift } from '../../analysis/statistics/drift.ts';
 import { describeRoundTrips } from '../../plan/flags/round-trips.ts';
 import { findPlannedIsolation } from '../../plan/run-plan.ts';
+import { describeTopology } from '../../plan/topology.ts';
 
 /** Above this CPU use by other programs, the results get a warning. */
 const BACKGROUND_LOAD_WARNING_CORES = 0.35;
@@ -59,6 +60,7 @@ export function describeBenchPlan(config: BenchConfig, isDryRun = false): string
   return [
     `gong bench  seed ${seed}`,
     `  cluster   ${clusterKind.describe(plural(nodes, `${target.name} node`), system)}, no faults`,
+    ...describeTopology(system.topology),
     ...describeRoundTrips(system),
     `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections to ${config.usesAllNodes ? 'all nodes' : 'one node'}`,
     config.workloadFile === undefined

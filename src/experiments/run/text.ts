@@ -19,6 +19,7 @@ import type { WorkloadPlan } from '../../plan/workloads.ts';
 import type { SystemUnderTest } from '../../plan/system.ts';
 import type { RunRules } from '../../plan/rules.ts';
 import type { FaultPlan } from '../../plan/faults/fault-plan.ts';
+import { describeTopology } from '../../plan/topology.ts';
 
 /** A longer fault list is summarized, so that the plan fits on one screen. */
 const LISTED_FAULTS_MAX = 20;
@@ -34,6 +35,7 @@ export function describePlan(plan: RunPlan, diskForecast?: string): string {
   return [
     `gong run  seed ${plan.seed}`,
     `  cluster   ${describeCluster(system)}`,
+    ...describeTopology(system.topology),
     ...describeRoundTrips(system),
     ...(isDryRun ? describeCommands(system) : []),
     ...describeUpgradePath(faults),

@@ -386,6 +386,11 @@ export const RUN_OPTIONS = {
     notIn: ['bench'],
     help: 'nodes that clients send reads to: any, leader or follower',
   },
+  primary: {
+    value: '<node>',
+    affects: 'setup',
+    help: 'the node of --endpoints, such as n1, that accepts the writes if the login cannot see which servers replicate',
+  },
   replicasBehind: {
     value: '<nodes>',
     type: 'names',

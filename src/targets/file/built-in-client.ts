@@ -43,7 +43,7 @@ export function addBuiltInClient(
   const source = CLIENT_SOURCES[builtIn];
   const base = source.makeTarget();
   requireSupportedMembers(file, definition, base);
-  const { clientSettings = [], isolation, standardPorts, batchLoading } = base;
+  const { clientSettings = [], isolation, standardPorts, batchLoading, topology } = base;
   const select = (settings: UnparsedSettingValues, isOfClient: boolean): UnparsedSettingValues =>
     Object.fromEntries(
       Object.entries(settings).filter(([name]) => clientSettings.includes(name) === isOfClient),
@@ -91,6 +91,12 @@ export function addBuiltInClient(
       configured = base.withSettings?.(ofClient, endpoints, endpoints === undefined) ?? base;
       return { ...ofFile, ...ofClient };
     },
+    ...(topology && {
+      topology: {
+        read: (request) => (configured.topology ?? topology).read(request),
+        adopt: (found) => configured.topology?.adopt(found),
+      },
+    }),
     registerAddresses: (nodes) => configured.registerAddresses?.(nodes),
     ...(base.serverVersion &&
       definition.probe === undefined && {

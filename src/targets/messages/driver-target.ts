@@ -101,6 +101,8 @@ export function omitClientMembers({
   batchLoading: _batchLoading,
   clientProtocol: _clientProtocol,
   readServerSettings: _readServerSettings,
+  topology: _topology,
+  unconfiguredReadMode: _unconfiguredReadMode,
   ...others
 }: Partial<Target>): Partial<Target> {
   return others;
