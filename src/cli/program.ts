@@ -165,6 +165,10 @@ function addStoredRunCommands({ program, setExit }: CommandContext): void {
       'comma-separated node URLs or env:NAME, if they have changed since the run',
     )
     .option(
+      '--primary <node>',
+      'the primary, such as n1, if the login cannot see which servers replicate',
+    )
+    .option(
       '--target <file>',
       'target file whose footprint.removeKeys removes the keys of its runs',
     )

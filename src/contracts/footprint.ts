@@ -8,6 +8,11 @@ export interface RunningServers {
   readonly timeoutNs: number;
 }
 
+export interface KeyRemovalServers extends RunningServers {
+  /** The endpoint that `--primary` names, in the command or else in the run. */
+  readonly primary?: string | undefined;
+}
+
 /** Data of the user that the restart of a server would lose. The keys of Gong's runs do not count. */
 export interface VolatileData {
   /** A clause that names the server and the data. */
@@ -75,7 +80,7 @@ export interface Footprint {
    * @param keyPrefix - the prefix of one run, which contains no wildcard of any store
    * @throws if keys may remain
    */
-  removeKeys?(servers: RunningServers, keyPrefix: string): Promise<number | undefined>;
+  removeKeys?(servers: KeyRemovalServers, keyPrefix: string): Promise<number | undefined>;
 }
 
 /** The member `footprint` of a target file. */

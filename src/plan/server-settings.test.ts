@@ -11,6 +11,9 @@ import {
 } from './server-settings.ts';
 import type { RunFlags } from '../lib/options/values.ts';
 import { planSoleWorkload, type RunPlan } from './run-plan.ts';
+import { PEER_TOPOLOGY } from '../targets/sql/topology.ts';
+import type { TopologyAccess } from '../contracts/topology.ts';
+import { describePlan } from '../experiments/run/text.ts';
 
 const ENDPOINT = 'mysql://127.0.0.1:1';
 const FLAGS: RunFlags = {
@@ -26,7 +29,7 @@ type Read = NonNullable<Target['readServerSettings']>;
 async function plan(readServerSettings: Read, settleNs = 3600e9, flags = FLAGS): Promise<RunPlan> {
   const planned = await planSoleWorkload(flags);
   const rules = { ...planned.rules, limits: { ...planned.rules.limits, settleNs } };
-  return changeTarget({ ...planned, rules }, { readServerSettings });
+  return changeTarget({ ...planned, rules }, { readServerSettings, topology: PEER_TOPOLOGY });
 }
 
 function changeTarget(planned: RunPlan, members: Partial<Target>): RunPlan {
@@ -56,6 +59,28 @@ test('a dry run contacts no server', async () => {
   const config = await adoptServerReportedSettings(await plan(read, 0, { ...FLAGS, dryRun: true }));
   expect(config.system.serverSettings).toEqual({});
   expect(read).not.toHaveBeenCalled();
+});
+
+test('the plan has the topology, which a dry run does not read', async () => {
+  const topology = { servers: [], summary: ['n1 is the primary'], warnings: ['a doubt'] };
+  const read = vi.fn<TopologyAccess['read']>().mockResolvedValue(topology);
+  const adopt = async (flags: RunFlags) =>
+    adoptServerReportedSettings(
+      changeTarget(await plan(async () => ({}), 0, flags), { topology: { read, adopt() {} } }),
+    );
+  expect((await adopt({ ...FLAGS, dryRun: true })).system.topology).toBeUndefined();
+  expect(read).not.toHaveBeenCalled();
+  const config = await adopt({ ...FLAGS, primary: 'n1' });
+  expect(read.mock.lastCall?.[0]).toMatchObject({ endpoints: [ENDPOINT], primary: ENDPOINT });
+  expect(describePlan(config)).toMatch(/topology {2}n1 is the primary\n[^]*note {6}a doubt/);
+});
+
+test.each([
+  [{ ...FLAGS, primary: 'n2' }, 'GONG-E063'],
+  [{ ...SAMPLE_PARSED_RUN_FLAGS, target: 'mariadb', primary: 'n1' }, 'GONG-E149'],
+  [{ ...SAMPLE_PARSED_RUN_FLAGS, endpoints: 'http://127.0.0.1:1', primary: 'n1' }, 'GONG-E149'],
+])('--primary must name an endpoint of a store with replicas (%#)', async (flags, code) => {
+  await expect(planSoleWorkload(flags)).rejects.toMatchObject({ code });
 });
 
 test('a run whose server settings cannot be read ends at its first probe', async () => {

@@ -9,19 +9,28 @@ import type { LoadedSystem } from './load-system.ts';
 /** Returns the endpoint that `--primary` names. @throws UserError (`usage`) */
 export function parsePrimaryFlag(
   { primary }: Pick<RunFlags, 'primary'>,
-  { target, endpoints }: Pick<LoadedSystem, 'target' | 'endpoints'>,
+  { target, clusterKind, endpoints = [] }: LoadedSystem,
 ): string | undefined {
   if (primary === undefined) return undefined;
-  if (endpoints === undefined || target.topology === undefined) {
+  if (clusterKind.startsNodes || target.topology === undefined) {
     throw usageError({
       code: 'GONG-E149',
-      what: `--primary cannot be used ${endpoints === undefined ? 'without --endpoints' : `with ${target.name}`}`,
+      what: `--primary cannot be used ${clusterKind.startsNodes ? 'without --endpoints' : `with ${target.name}`}`,
       why: 'the option names the primary among running SQL or Redis servers',
       fix: 'remove --primary',
     });
   }
+  return selectPrimary(primary, endpoints);
+}
+
+/** Returns the endpoint of a node. @throws UserError (`usage`, GONG-E063) for an unknown node */
+export function selectPrimary(
+  node: string | undefined,
+  endpoints: readonly string[],
+): string | undefined {
+  if (node === undefined) return undefined;
   const nodes: readonly string[] = nameNodes(endpoints.length);
-  return endpoints[nodes.indexOf(requireOneOf('--primary', primary, nodes))];
+  return endpoints[nodes.indexOf(requireOneOf('--primary', node, nodes))];
 }
 
 /** Returns the lines `topology` of a plan. */

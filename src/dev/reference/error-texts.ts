@@ -851,6 +851,18 @@ export const ERROR_TEXTS: ErrorTexts = {
     'the store did not remove all keys of a run',
     'check the servers and the credentials, or pass their new addresses in --endpoints, and repeat the command',
   ],
+  E915: [
+    'no endpoint is a primary, or --primary names a replica',
+    'add the primary to --endpoints',
+  ],
+  E916: [
+    'Gong cannot see which running server replicates from another',
+    'grant the privilege that the message names, or pass --primary',
+  ],
+  E917: [
+    "a PostgreSQL subscriber is not prepared for Gong's table",
+    'run the statements that the message lists, or use a database without a publication',
+  ],
   E930: ['a command other than gong run got a list of workloads', 'pass one workload'],
   E931: [
     'a workload appears twice in a list, or cannot share a run with others',

@@ -1,4 +1,4 @@
-import type { Footprint } from '../../contracts/footprint.ts';
+import type { Footprint, KeyRemovalServers } from '../../contracts/footprint.ts';
 import type { Target } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { addressOf, describeEndpoint, entryOf } from '../../lib/endpoint.ts';
@@ -20,13 +20,19 @@ import {
 import { acceptEndpoints, readEndpoints } from '../../plan/flags/endpoints-flag.ts';
 import { formatCommands } from '../guards/full-store.ts';
 import { findStoredRuns, type StoredRun } from './stored-runs.ts';
+import { selectPrimary } from '../../plan/topology.ts';
 
 /** One request may delete millions of keys. */
 const REQUEST_TIMEOUT_NS = 60 * SECOND;
 
+/** No repetition of the command cures these errors. */
+const TOPOLOGY_REFUSALS: ReadonlySet<string> = new Set(['GONG-E915', 'GONG-E916']);
+
 export interface RemoveKeysFlags {
   /** Replaces the recorded endpoints. */
   readonly endpoints?: string;
+  /** Replaces the recorded `--primary`. */
+  readonly primary?: string;
   /** The path of a target file. */
   readonly target?: string;
   readonly dryRun?: boolean;
@@ -65,7 +71,10 @@ export async function removeStoredKeys(
   for (const run of runs) {
     try {
       const { footprint, urls } = loadFootprint(run, given, file?.target);
-      const keys = flags.dryRun === true ? undefined : await removeKeys(footprint, run, urls);
+      const recorded = given === undefined ? run.config['primary'] : undefined;
+      const node = flags.primary ?? (typeof recorded === 'string' ? recorded : undefined);
+      const servers = { urls, primary: selectPrimary(node, urls), timeoutNs: REQUEST_TIMEOUT_NS };
+      const keys = flags.dryRun === true ? undefined : await removeKeys(footprint, run, servers);
       const count = keys === undefined ? 'the keys' : plural(keys, 'key');
       const action = flags.dryRun === true ? 'would remove' : 'removed';
       const line = `${action} ${count} with the prefix ${run.keyPrefix} from ${urls.map(describeEndpoint).join()}`;
@@ -143,16 +152,17 @@ function loadFootprint(
   );
 }
 
-/** @throws UserError (`infrastructure`, GONG-E914) */
+/** @throws UserError (`infrastructure`, GONG-E914), or (`usage`) if the primary is unknown */
 async function removeKeys(
   footprint: Footprint,
   { keyPrefix }: StoredRun,
-  urls: readonly string[],
+  servers: KeyRemovalServers,
 ): Promise<number | undefined> {
   try {
-    return await footprint.removeKeys?.({ urls, timeoutNs: REQUEST_TIMEOUT_NS }, keyPrefix);
+    return await footprint.removeKeys?.(servers, keyPrefix);
   } catch (cause) {
-    const commands = formatCommands(footprint.listRecoveryCommands(urls));
+    if (cause instanceof UserError && TOPOLOGY_REFUSALS.has(cause.code)) throw cause;
+    const commands = formatCommands(footprint.listRecoveryCommands(servers.urls));
     throw new UserError({
       kind: 'infrastructure',
       code: 'GONG-E914',

@@ -29,7 +29,8 @@ export function wrapFootprint(definition: FootprintDefinition, code: UserCodeBou
       throw targetFileError(code, what);
     },
     ...(definition.removeKeys !== undefined && {
-      async removeKeys(servers, keyPrefix) {
+      async removeKeys({ urls, timeoutNs }, keyPrefix) {
+        const servers = { urls, timeoutNs };
         const count = await call(servers, (one) => definition.removeKeys?.(one, keyPrefix));
         return Number.isInteger(count) ? Number(count) : undefined;
       },

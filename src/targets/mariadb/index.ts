@@ -19,11 +19,14 @@ import {
   prepareMariadbSession,
   setSessionDefaults,
   queryIfVariableExists,
+  SERVER_DEFAULT_READ_MODE,
+  waitsForReads,
 } from './session.ts';
 import { MYSQL_DRIVER_AND_DIALECT } from './wire.ts';
 import { deriveServerSettings, MARIADB_OPTION_RULES } from './options.ts';
 import { limitLossTo } from '../unsynced-weakness.ts';
 import { SECOND } from '../../lib/duration.ts';
+import { MYSQL_REPLICATION } from './replication.ts';
 
 /** See `SYNC_BINLOG_FLAGS` in `launch.ts`. */
 const UNSYNCED_COMMIT_WEAKNESS: Weakness = {
@@ -45,10 +48,9 @@ const INNODB_SYSTEM_BASE = {
   readSettings,
   isStandby: isReadOnlyReplica,
   requireOneStore,
-  footprint: {
-    findVolatileData: findMemoryTable,
-    isReplica: async (query) => (await isVariableEnabled(query, 'read_only')) === true,
-  },
+  replication: MYSQL_REPLICATION,
+  unconfiguredReadMode: SERVER_DEFAULT_READ_MODE,
+  footprint: { findVolatileData: findMemoryTable },
   fatalPatterns: [
     /InnoDB: Assertion failure/,
     /Assertion `.*' failed/,
@@ -63,7 +65,7 @@ export function makeMariadbTarget(): Target {
     name: 'mariadb',
     otherPorts: [4444, 4567, 4568],
     choices: { snapshotIsolation: ['false', 'true'] },
-    readModes: ['sync-wait', 'local'],
+    readModes: ['sync-wait', 'local', SERVER_DEFAULT_READ_MODE],
     readVersion: (query) => readProductVersion(query, 'MariaDB'),
     dataFiles: ['data/ib*', 'data/gong/*.ibd', 'data/galera.cache'],
     launch: mariadbLaunchSpec,
@@ -84,6 +86,7 @@ export function makeMysqlTarget(): Target {
     ...INNODB_SYSTEM_BASE,
     name: 'mysql',
     otherPorts: [33_060, 33_061],
+    readModes: ['default', SERVER_DEFAULT_READ_MODE],
     readVersion: (query) => readProductVersion(query, 'MySQL'),
   });
 }
@@ -154,9 +157,11 @@ async function readSettings(
     (await queryIfVariableExists(query, `SELECT @@${name}`)) ?? '';
   const hasBinlog = (await isVariableEnabled(query, 'log_bin')) === true;
   const flush = await read('innodb_flush_log_at_trx_commit');
+  const isGalera = (await isVariableEnabled(query, 'wsrep_on')) === true;
   return {
     snapshotIsolation: requested ?? String(hasSnapshotIsolation === true),
-    galera: String((await isVariableEnabled(query, 'wsrep_on')) === true),
+    galera: String(isGalera),
+    ...(isGalera && { wsrep_sync_wait: await read('wsrep_sync_wait') }),
     readOnly: String((await isVariableEnabled(query, 'read_only')) === true),
     syncedBinlog: String(hasBinlog && (await read('sync_binlog')) === '1'),
     innodb_flush_log_at_trx_commit: flush,
@@ -196,7 +201,11 @@ function documentedGuarantee(
   // Galera's manual, "Isolation Levels": no weaker than on one server, but serializable holds only within a node.
   const isolation = single.isolation === 'serializable' ? 'read-committed' : single.isolation;
   // wsrep_sync_wait has no effect on a replica that is not a Galera node.
-  const mayLag = readMode === 'local' || anyServerHasSetting(servers, 'galera', 'false');
+  const isLocal =
+    readMode === SERVER_DEFAULT_READ_MODE
+      ? !(servers['wsrep_sync_wait'] ?? '').split(',').every(waitsForReads)
+      : readMode === 'local';
+  const mayLag = isLocal || anyServerHasSetting(servers, 'galera', 'false');
   if (!mayLag) return { ...single, isolation };
   const { allows = [], note } = single.weaker ?? {};
   const notes = ['a node serves reads from its local state', ...(note === undefined ? [] : [note])];
@@ -237,7 +246,7 @@ function durabilityWeaknesses(servers: ServerSettings): readonly Weakness[] {
 
 function galeraWarnings({ isolation }: SqlSettings, isLaunched: boolean): readonly string[] {
   const weak =
-    'Galera guarantees serializable only within one node, so transactions are checked as ' +
+    'MariaDB guarantees serializable only within one node, so transactions are checked as ' +
     'read-committed. For a stronger test, pass --isolation repeatable-read --set ' +
     'mariadb.snapshotIsolation=true';
   const open =

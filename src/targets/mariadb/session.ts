@@ -11,6 +11,9 @@ const SYNC_WAIT_ALL = 7;
 /** Reads do not wait. Writes do, or a compare-and-set would compare with a stale value. */
 const SYNC_WAIT_WRITES = 6;
 
+/** Reads wait if the server's own `wsrep_sync_wait` makes them. */
+export const SERVER_DEFAULT_READ_MODE = 'server-default';
+
 const PRIMARY_VIEW_ID_SQL = `
 SELECT id.VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS id, information_schema.GLOBAL_STATUS state
 WHERE id.VARIABLE_NAME = 'wsrep_cluster_conf_id'
@@ -35,14 +38,23 @@ export async function prepareMariadbSession(
   if (config['snapshotIsolation'] === 'true')
     await query('SET SESSION innodb_snapshot_isolation = ON');
   else await queryIfVariableExists(query, 'SET SESSION innodb_snapshot_isolation = OFF');
+  const waits =
+    readMode === SERVER_DEFAULT_READ_MODE
+      ? waitsForReads(await queryIfVariableExists(query, 'SELECT @@wsrep_sync_wait'))
+      : readMode !== 'local';
   await queryIfVariableExists(query, 'SET SESSION wsrep_sync_wait = 0, wsrep_retry_autocommit = 0');
   const mayBeGalera = endpoints > 1 || (await isVariableEnabled(query, 'wsrep_on')) === true;
-  const syncWait = readMode === 'local' ? SYNC_WAIT_WRITES : SYNC_WAIT_ALL;
+  const syncWait = waits ? SYNC_WAIT_ALL : SYNC_WAIT_WRITES;
   const check = mayBeGalera
     ? createGaleraRollbackCheck(await readGaleraViewId(query), syncWait)
     : undefined;
   await setSyncWait(query, syncWait);
   return { readsReplica: isReadOnlyServer, ...(check && { isRolledBack: check }) };
+}
+
+/** The lowest bit of `wsrep_sync_wait` applies to reads. */
+export function waitsForReads(syncWait: string | undefined): boolean {
+  return Number(syncWait) % 2 === 1;
 }
 
 /** Aurora's replicas set only `innodb_read_only`. */

@@ -87,11 +87,19 @@ function createLoginFunction(connect: typeof createConnection): LoginFunction {
       async query(sql, parameters = []) {
         // The driver writes buffers in hexadecimal, which is safe in every sql_mode.
         const values = parameters.map((text) => Buffer.from(text));
-        const [result] = await connection.query<RowDataPacket[][] | ResultSetHeader>(sql, values);
+        const [result, columns] = await connection.query<RowDataPacket[][] | ResultSetHeader>(
+          sql,
+          values,
+        );
         if (!Array.isArray(result))
           return { value: undefined, rows: [], matched: result.affectedRows };
         const row: readonly unknown[] | undefined = result[0];
-        return { value: row === undefined ? undefined : String(row[0]), rows: result, matched: 0 };
+        return {
+          value: row === undefined ? undefined : String(row[0]),
+          rows: result,
+          columns,
+          matched: 0,
+        };
       },
       logOut: () => void connection.end().catch(() => {}),
     };

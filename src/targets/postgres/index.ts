@@ -16,9 +16,10 @@ import { findUnloggedTable } from './unlogged-tables.ts';
 import { isYugabyteOutcomeUnknown, PG_DRIVER_AND_DIALECT } from './wire.ts';
 import { findOption } from '../server-options.ts';
 import { listDisabledParameters, POSTGRES_OPTION_RULES } from './options.ts';
-import { prepareCompatibleSession, preparePostgresSession } from './session.ts';
+import { isolationOnStandby, prepareCompatibleSession, preparePostgresSession } from './session.ts';
 import { limitLossTo } from '../unsynced-weakness.ts';
 import { parseDuration } from '../../lib/duration.ts';
+import { POSTGRES_REPLICATION } from './replication.ts';
 
 /** The defaults shared by all systems that use PostgreSQL's protocol. */
 export const PG_COMPATIBLE_SYSTEM_BASE: Pick<
@@ -73,9 +74,9 @@ export function makePostgresTarget(): Target {
     },
     async prepareSession(query, { isolation }, { isLaunched }) {
       const isPrimary = !(await isStandby(query));
-      const level = isPrimary ? isolation : isolationOnStandby(isolation);
-      return preparePostgresSession(query, level, { isLaunched, isPrimary });
+      return preparePostgresSession(query, isolation, { isLaunched, isPrimary });
     },
+    replication: POSTGRES_REPLICATION,
     readSettings: readDurabilitySettings,
     footprint: { findVolatileData: findUnloggedTable },
     answersAlone: ({ replication }, options) =>
@@ -111,11 +112,6 @@ export function makeYugabyteTarget(): Target {
 /** Repeatable read is snapshot isolation (PostgreSQL's manual, §13.2.2), also in CockroachDB and YugabyteDB. */
 function toIsolationLevel(level: SqlIsolationLevel): IsolationLevel {
   return level === 'repeatable-read' ? 'snapshot-isolation' : level;
-}
-
-/** A hot standby refuses serializable transactions (PostgreSQL's manual, "Hot Standby", "Caveats"). */
-function isolationOnStandby(level: SqlIsolationLevel): SqlIsolationLevel {
-  return level === 'serializable' ? 'repeatable-read' : level;
 }
 
 function guaranteeWithStandbys(config: SqlSettings): DocumentedGuarantee {

@@ -44,3 +44,23 @@ test('a table that only a standby behind a proxy lacks has not vanished', async 
   expect(await makePostgresTarget().probe(URL, 600 * SECOND)).toMatchObject({ role: 'leader' });
   expect(sent.join()).not.toContain('CREATE');
 });
+
+test.each([
+  ['register', { f: 'write', key: 'k', value: 1 }],
+  ['list-append', { f: 'txn', value: [['append', 1, 1]] }],
+  ['list-append', { f: 'txn', value: [['r', 1, null]] }],
+])('a session that outlives a promotion leaves the level of a standby (%#)', async (model, op) => {
+  let [isStandby, mode] = [true, ''];
+  const modes: string[] = [];
+  stubDriver(PG_DRIVER_AND_DIALECT, (sql) => {
+    mode = /ISOLATION LEVEL ([A-Z ]+)/.exec(sql)?.[1] ?? mode;
+    if (sql.includes('gong_kv')) modes.push(mode);
+    return sql.includes('pg_is_in_recovery') ? String(isStandby) : undefined;
+  });
+  const options = { readMode: 'default', model, inSessions: false };
+  await using client = makePostgresTarget().withSettings?.({}, [URL]).connect(URL, options);
+  await client?.invoke(op, 600 * SECOND);
+  isStandby = false;
+  await client?.invoke(op, 600 * SECOND);
+  expect(modes).toEqual(['REPEATABLE READ READ ONLY', 'SERIALIZABLE']);
+});

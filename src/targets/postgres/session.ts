@@ -16,25 +16,59 @@ export function formatBegin(level: SqlIsolationLevel): string {
   return `BEGIN ISOLATION LEVEL ${levelToSql(level)}`;
 }
 
-/** PostgreSQL runs the statements of one query as one transaction, which also ends after an error. */
+/** A hot standby refuses serializable transactions (PostgreSQL's manual, "Hot Standby", "Caveats"). */
+export function isolationOnStandby(level: SqlIsolationLevel): SqlIsolationLevel {
+  return level === 'serializable' ? 'repeatable-read' : level;
+}
+
+/** @param level - the level on a primary */
 export async function preparePostgresSession(
   session: QueryFunction,
   level: SqlIsolationLevel,
   { isLaunched, isPrimary }: { readonly isLaunched: boolean; readonly isPrimary: boolean },
 ): Promise<Partial<SessionRules>> {
-  if (isLaunched) return setSessionLevel(session, level);
+  if (isLaunched) return setSessionLevel(session, isPrimary ? level : isolationOnStandby(level));
+  if (!isPrimary) return createStandbyRules(level);
   // A proxy such as Pgpool-II sends only plain reads to a standby, where a single read is the same at
   // every level. With a level, these reads would go to the primary, and hide the standby's lag.
-  const splitsReads = isPrimary && (await session(READ_ONLY_SQL)).value === 'on';
-  const setLevel = `SET TRANSACTION ISOLATION LEVEL ${levelToSql(level)}`;
+  const splitsReads = (await session(READ_ONLY_SQL)).value === 'on';
+  const [begin, mode] = [formatBegin(level), levelToSql(level)];
   return {
-    begin: formatBegin(level),
-    readsReplica: async () => splitsReads || !isPrimary,
-    autocommit: (query, isMutation) =>
-      splitsReads && !isMutation
-        ? query
-        : (sql, parameters) => query(`${setLevel}; ${inlineParameters(sql, parameters)}`),
+    begin: (query) => query(begin),
+    readsReplica: async () => splitsReads,
+    autocommit: (query, isMutation) => (splitsReads && !isMutation ? query : inMode(query, mode)),
   };
+}
+
+/**
+ * SAFETY: a session survives the promotion of its standby. A transaction at the standby's level is therefore
+ * read-only, and it starts again at the primary's level if it finds the server promoted.
+ */
+function createStandbyRules(level: SqlIsolationLevel): Partial<SessionRules> {
+  const standbyMode = `${levelToSql(isolationOnStandby(level))} READ ONLY`;
+  let isPromoted = false;
+  const checkPromotion = async (query: QueryFunction, prefix = ''): Promise<boolean> =>
+    (isPromoted ||= (await query(`${prefix}SELECT pg_is_in_recovery()::text`)).value === 'false');
+  return {
+    async begin(query) {
+      if (!isPromoted) {
+        if (!(await checkPromotion(query, `BEGIN ISOLATION LEVEL ${standbyMode}; `))) return;
+        await query('ROLLBACK');
+      }
+      await query(formatBegin(level));
+    },
+    readsReplica: async (query) => !(await checkPromotion(query)),
+    autocommit: (query, isMutation) => async (sql, parameters) => {
+      if (isMutation) await checkPromotion(query);
+      return inMode(query, isPromoted ? levelToSql(level) : standbyMode)(sql, parameters);
+    },
+  };
+}
+
+/** PostgreSQL runs the statements of one query as one transaction, which also ends after an error. */
+function inMode(query: QueryFunction, mode: string): QueryFunction {
+  return (sql, parameters) =>
+    query(`SET TRANSACTION ISOLATION LEVEL ${mode}; ${inlineParameters(sql, parameters)}`);
 }
 
 /** Other systems may accept a level only in an explicit transaction, which an error leaves open. */
@@ -46,7 +80,7 @@ export async function prepareCompatibleSession(
   if (isLaunched) return setSessionLevel(session, level);
   const begin = formatBegin(level);
   return {
-    begin,
+    begin: (query) => query(begin),
     autocommit: (query) => async (sql, parameters) => {
       try {
         return await query(`${begin}; ${inlineParameters(sql, parameters)}; COMMIT`);

@@ -1,8 +1,10 @@
 import type { Client, Completion } from '../../contracts/client.ts';
+import { errorMessage } from '../../lib/text.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
-import { type SqlStatementsRunner, toSqlOperation } from './operations.ts';
+import { mayWrite, type SqlStatementsRunner, toSqlOperation } from './operations.ts';
 import { Table } from './table.ts';
 import type { QueryFunction, SqlDriverAndDialect } from './wire.ts';
+import type { SessionGuard } from './topology.ts';
 
 /**
  * Decides whether an abort error at commit really proves a rollback. It is called only for errors
@@ -12,8 +14,8 @@ export type ProvenRollbackPredicate = (error: unknown, query: QueryFunction) => 
 
 /** How a client must use one session. The defaults suit a session that has the right isolation level. */
 export interface SessionRules {
-  /** The statement that starts a transaction. */
-  readonly begin: string;
+  /** Starts a transaction. */
+  readonly begin: (query: QueryFunction) => Promise<unknown>;
   /** Returns the function that sends a statement as a transaction of its own. */
   readonly autocommit: (query: QueryFunction, isMutation: boolean) => QueryFunction;
   readonly isRolledBack: ProvenRollbackPredicate;
@@ -22,15 +24,24 @@ export interface SessionRules {
 }
 
 const DEFAULT_SESSION_RULES: SessionRules = {
-  begin: 'BEGIN',
+  begin: (query) => query('BEGIN'),
   autocommit: (query) => query,
   isRolledBack: async () => true,
   readsReplica: async () => false,
 };
 
+const REPLICA_REFUSAL: Completion = {
+  type: 'fail',
+  error: 'not sent: the server is a replica or read-only',
+};
+
+const READ_ONLY_PATTERN = /read.only/i;
+
 export interface ClientOptions extends Omit<ConnectionOptions, 'prepare'> {
   /** Sets up each new session. */
   readonly prepare?: (query: QueryFunction) => Promise<Partial<SessionRules>>;
+  /** Returns the guard of a new session, if its server may be a replica that accepts writes. */
+  readonly guard?: (query: QueryFunction) => Promise<SessionGuard | undefined>;
   /** The SQL that follows the table's name in the read of a register. */
   readonly readClause?: string | undefined;
 }
@@ -38,32 +49,42 @@ export interface ClientOptions extends Omit<ConnectionOptions, 'prepare'> {
 /** Creates a client of one server. A register operation is a single autocommit statement. */
 export function connectTo(options: ClientOptions, model: string): Client {
   let rules = DEFAULT_SESSION_RULES;
+  let guard: SessionGuard | undefined;
   const connection = new Connection({
     ...options,
     async prepare(query) {
       rules = { ...DEFAULT_SESSION_RULES, ...(await options.prepare?.(query)) };
+      guard = await options.guard?.(query);
     },
   });
   const isRolledBack: ProvenRollbackPredicate = (error, query) => rules.isRolledBack(error, query);
+  const readsReplica = async (query: QueryFunction): Promise<boolean> =>
+    (await rules.readsReplica(query)) || (await guard?.isReplica(query)) === true;
   return {
     async invoke(invocation, deadlineNs) {
       const operation = toSqlOperation(model, invocation, options.readClause);
       const attempt = new OperationOutcomeTracker(options.wire, operation, isRolledBack);
+      const isMutation = mayWrite(invocation);
+      const perform = (query: QueryFunction): Promise<Completion> => {
+        if (invocation.f === 'txn') return attempt.runAsTransaction(query, rules.begin);
+        // A read that names its own snapshot cannot be part of a transaction.
+        const isPlain = !isMutation && options.readClause !== undefined;
+        return attempt
+          .runAsStatement(isPlain ? query : rules.autocommit(query, isMutation), isMutation)
+          .catch(async (error: unknown): Promise<Completion> => {
+            const lacksTable = options.wire.classifyError(error)?.kind === 'no-table';
+            if (isMutation || !lacksTable || !(await readsReplica(query))) throw error;
+            return { type: 'ok', value: invocation.f === 'scan' ? [] : null };
+          });
+      };
+      const performGuarded = async (query: QueryFunction): Promise<Completion> =>
+        (await guard?.isReplica(query)) === true ? REPLICA_REFUSAL : perform(query);
       try {
-        return await connection.runInSession(deadlineNs, (query) => {
-          if (invocation.f === 'txn') return attempt.runAsTransaction(query, rules.begin);
-          const isMutation = invocation.f !== 'read' && invocation.f !== 'scan';
-          // A read that names its own snapshot cannot be part of a transaction.
-          const isPlain = !isMutation && options.readClause !== undefined;
-          return attempt
-            .runAsStatement(isPlain ? query : rules.autocommit(query, isMutation), isMutation)
-            .catch(async (error: unknown): Promise<Completion> => {
-              const lacksTable = options.wire.classifyError(error)?.kind === 'no-table';
-              if (isMutation || !lacksTable || !(await rules.readsReplica(query))) throw error;
-              return { type: 'ok', value: invocation.f === 'scan' ? [] : null };
-            });
-        });
+        return await connection.runInSession(deadlineNs, (query) =>
+          isMutation && guard !== undefined ? performGuarded(query) : perform(query),
+        );
       } catch (error) {
+        if (READ_ONLY_PATTERN.test(errorMessage(error))) guard?.distrust();
         // SAFETY: in MySQL the next BEGIN would commit a transaction that is still open.
         if (attempt.isOpen) connection.destroySocket();
         return attempt.errorToCompletion(error);
@@ -105,10 +126,10 @@ class OperationOutcomeTracker {
     }
   }
 
-  async runAsTransaction(query: QueryFunction, begin: string): Promise<Completion> {
+  async runAsTransaction(query: QueryFunction, begin: SessionRules['begin']): Promise<Completion> {
     this.isOpen = true;
     try {
-      await query(begin);
+      await begin(query);
       const completion = await this.#operation(new Table(this.#wire, query));
       // Commit read-only transactions too: isolation levels guarantee nothing for aborted ones.
       this.#mayHaveCommitted = true;

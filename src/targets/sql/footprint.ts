@@ -3,6 +3,7 @@ import { BASIC_FOOTPRINT, extendFullStorePattern, tryEachServer } from '../footp
 import { Connection, type ConnectionOptions } from './connection.ts';
 import { withServerSession } from './server-settings.ts';
 import { KV_TABLE_NAME, type QueryFunction } from './wire.ts';
+import type { ReplicatedTopology } from './topology.ts';
 
 /** One server in a search for volatile data. */
 export interface InspectedServer {
@@ -21,8 +22,6 @@ export interface InspectedServer {
 export interface SqlFootprintTraits {
   readonly findVolatileData?: (server: InspectedServer) => Promise<VolatileData | undefined>;
   readonly losesDataInFailover?: boolean;
-  /** Defined for a system whose replicas accept the writes of a privileged user. */
-  readonly isReplica?: (query: QueryFunction) => Promise<boolean>;
 }
 
 /** Distributed databases limit the size of a transaction. */
@@ -35,8 +34,9 @@ export function makeSqlFootprint(
   system: { readonly name: string; readonly footprint?: SqlFootprintTraits },
   databases: readonly string[],
   optionsOf: (url: string) => ConnectionOptions,
+  topology: ReplicatedTopology | undefined,
 ): Footprint {
-  const { findVolatileData, losesDataInFailover = false, isReplica } = system.footprint ?? {};
+  const { findVolatileData, losesDataInFailover = false } = system.footprint ?? {};
   return {
     ...BASIC_FOOTPRINT,
     describe: (keyPrefix) =>
@@ -61,14 +61,17 @@ export function makeSqlFootprint(
       return undefined;
     },
     fullStorePattern: FULL_STORE_PATTERN,
-    removeKeys: ({ urls, timeoutNs }, keyPrefix) =>
-      tryEachServer(urls, async (url) => {
+    async removeKeys({ urls, primary, timeoutNs }, keyPrefix) {
+      const servers = await topology?.adoptReachable({ endpoints: urls, primary, timeoutNs });
+      return tryEachServer(servers?.map(({ url }) => url) ?? urls, async (url) => {
         const options = optionsOf(url);
         using connection = new Connection(options);
-        if (isReplica !== undefined && (await connection.runInSession(timeoutNs, isReplica)))
-          throw new Error('the server is read-only');
-        const deleteBatch = async (query: QueryFunction): Promise<number> =>
-          (await options.wire.deleteMatching(query, `${keyPrefix}%`, DELETED_ROWS_MAX)).matched;
+        const deleteBatch = async (query: QueryFunction): Promise<number> => {
+          if ((await topology?.isReplica(url, query)) === true)
+            throw new Error('the server is a replica or read-only');
+          const pattern = `${keyPrefix}%`;
+          return (await options.wire.deleteMatching(query, pattern, DELETED_ROWS_MAX)).matched;
+        };
         for (let count = 0; ;) {
           const deleted = await connection.runInSession(timeoutNs, deleteBatch).catch((error) => {
             if (options.wire.classifyError(error)?.kind === 'no-table') return 0;
@@ -77,6 +80,7 @@ export function makeSqlFootprint(
           if (deleted === 0) return count;
           count += deleted;
         }
-      }),
+      });
+    },
   };
 }

@@ -39,6 +39,13 @@ export function toSqlOperation(
   throw unsupportedOperationError(invocation, model, fields);
 }
 
+const READING_STEPS: ReadonlySet<string> = new Set(['r', 'read', 'if']);
+
+export function mayWrite({ f, value }: Invocation): boolean {
+  if (f !== 'txn' || !Array.isArray(value)) return f !== 'read' && f !== 'scan';
+  return (value as readonly MicroOperation[]).some(([type]) => !READING_STEPS.has(type));
+}
+
 function toRegisterOperation(
   { f, key = '', value }: Invocation,
   readClause: string | undefined,

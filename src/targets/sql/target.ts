@@ -33,6 +33,8 @@ import {
 import { Table } from './table.ts';
 import { KV_TABLE_NAME, type QueryFunction } from './wire.ts';
 import type { ServerOptions } from '../server-options.ts';
+import type { ReplicationDialect } from './replication.ts';
+import { PEER_TOPOLOGY, ReplicatedTopology } from './topology.ts';
 
 /** The time in which a new stack may still create the user and the database, after a server has denied them. */
 const LOGIN_SETUP_MS = 20_000;
@@ -81,6 +83,8 @@ export interface SqlDatabaseDefinition extends SqlSettingsSpec {
   /** The `choices` that configure a server at its start. Clients apply all other settings. */
   readonly launchChoices?: readonly string[];
   readonly readModes?: readonly string[];
+  /** See `Target.unconfiguredReadMode`. */
+  readonly unconfiguredReadMode?: string;
   /** The SQL that follows the table's name in the read of a register, by read mode. */
   readonly readClauses?: Readonly<Record<string, string>>;
   /** The statement that updates the planner's statistics of Gong's table: see `BatchLoading.finish`. */
@@ -113,6 +117,8 @@ export interface SqlDatabaseDefinition extends SqlSettingsSpec {
   ): Promise<ServerSettings>;
   /** @throws UserError (`usage`) if the servers of a Compose stack do not form one store */
   requireOneStore?(servers: readonly ServerSettings[]): void;
+  /** Undefined if every server accepts writes. */
+  readonly replication?: ReplicationDialect;
   readonly footprint?: SqlFootprintTraits;
   /** See `Target.isReplicated`. */
   readonly isReplicated?: (query: QueryFunction, nodes: number) => Promise<boolean>;
@@ -150,6 +156,7 @@ export function makeSqlTarget(
   isUserConfigured = false,
 ): Target {
   const { name, wire, portDefault, launch, launchInContainer, isReplicated } = system;
+  const { unconfiguredReadMode } = system;
   const parser = makeSqlSettingsParser(system);
   const config = parser.parse(settings);
   const isLaunched = endpoints === undefined && !isUserConfigured;
@@ -163,6 +170,8 @@ export function makeSqlTarget(
     !isUserConfigured || performance.now() - (firstDenialMs ??= performance.now()) > LOGIN_SETUP_MS;
   const logins = new SqlLogins(system, config, isLaunched);
   const connectionOptions = (url: string) => logins.connectionOptions(url);
+  const replicated =
+    system.replication && new ReplicatedTopology(name, system.replication, connectionOptions);
   const withSession = <T>(
     url: string,
     timeoutNs: number,
@@ -176,6 +185,7 @@ export function makeSqlTarget(
   const target: Target = {
     name,
     readModes: system.readModes ?? ['default'],
+    ...(unconfiguredReadMode !== undefined && { unconfiguredReadMode }),
     functions: SUPPORTED_FUNCTIONS,
     isolation: { setting: `${name}.isolation`, levels: system.levels },
     ...failoverTargetProperties(system),
@@ -218,13 +228,20 @@ export function makeSqlTarget(
       .filter((key) => system.launchChoices?.includes(key) !== true)
       .map((key) => `${name}.${key}`),
     resolveSettings: parser.resolve,
-    footprint: makeSqlFootprint(system, logins.listDatabases(endpoints), connectionOptions),
+    topology: replicated ?? PEER_TOPOLOGY,
+    footprint: makeSqlFootprint(
+      system,
+      logins.listDatabases(endpoints),
+      connectionOptions,
+      replicated,
+    ),
     async probe(url, timeoutNs): Promise<NodeStatus | ProbeFailure> {
       try {
         const wasInUse = table.isInUse;
         const status = await logins.runProbe(url, timeoutNs, (query) =>
           probeAndCreateTable(system, query, {
             mayLackTable: (endpoints?.length ?? 0) > 1,
+            needsProtection: async () => (await replicated?.needsProtection(url, query)) === true,
             onCreated: () => (table.hasVanished ||= wasInUse),
           }),
         );
@@ -275,7 +292,8 @@ export function makeSqlTarget(
       const prepare = (query: QueryFunction) => system.prepareSession(query, config, client);
       const readClause = system.readClauses?.[readMode];
       const throttle = getOrCreate(throttles, url, () => new LoginThrottle());
-      return connectTo({ ...connectionOptions(url), prepare, readClause, throttle }, model);
+      const guard = async (query: QueryFunction) => replicated?.guardSession(url, query);
+      return connectTo({ ...connectionOptions(url), prepare, guard, readClause, throttle }, model);
     },
   };
   return isLaunched ? (system.extendLaunched?.(target, config) ?? target) : target;
@@ -337,6 +355,13 @@ function promisedConsistency(
     : { consistency: 'weaker', ...weaker, ...common };
 }
 
+interface TableProbeOptions {
+  readonly mayLackTable: boolean;
+  /** See `ReplicatedTopology.needsProtection`. */
+  readonly needsProtection: () => Promise<boolean>;
+  readonly onCreated: () => void;
+}
+
 /**
  * A node serves once it has the table, which the first probe of a writable node creates. A replica
  * that Gong did not start serves without it, because its lag is what the run may have to measure.
@@ -344,9 +369,10 @@ function promisedConsistency(
 async function probeAndCreateTable(
   { wire, isStandby, failover }: SqlDatabaseDefinition,
   query: QueryFunction,
-  { mayLackTable, onCreated }: { readonly mayLackTable: boolean; readonly onCreated: () => void },
+  { mayLackTable, needsProtection, onCreated }: TableProbeOptions,
 ): Promise<NodeStatus> {
-  const isReplica = failover === undefined ? await isStandby?.(query) : undefined;
+  const isProtected = await needsProtection();
+  const isReplica = failover === undefined ? isProtected || (await isStandby?.(query)) : undefined;
   const status: NodeStatus = isReplica
     ? { role: 'follower', term: 0, isReadOnly: true }
     : { role: 'leader', term: 0 };
@@ -357,7 +383,8 @@ async function probeAndCreateTable(
       (error: unknown) => wire.classifyError(error)?.kind === 'no-table' || Promise.reject(error),
     );
   // A proxy may send the read to a standby that lags, but it sends every write to the primary.
-  if (
+  if (isProtected) await new Table(wire, query).read('gong-probe');
+  else if (
     (await lacksTable(new Table(wire, query).read('gong-probe'))) &&
     (await lacksTable(query(`DELETE FROM ${KV_TABLE_NAME} WHERE 1 = 0`)))
   ) {

@@ -52,6 +52,8 @@ export interface QueryResult {
   readonly value: string | undefined;
   /** The columns are as the driver returns them; `String` gives their text. */
   readonly rows: readonly (readonly unknown[])[];
+  /** Only the driver of MySQL names the columns. */
+  readonly columns?: readonly { readonly name: string }[];
   /** The number of rows that a modifying statement matched. */
   readonly matched: number;
 }

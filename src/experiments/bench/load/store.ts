@@ -33,7 +33,7 @@ export class BenchCluster {
 
   /** Returns the leader with the highest term, or else the first node. */
   findLeader(): Promise<NodeId> {
-    return this.findPrimary(this.target.hasLeader === true);
+    return this.findPrimary(this.target.hasLeader === true || this.target.topology !== undefined);
   }
 
   /** Like `findLeader`, but by default also for a store without elections. */

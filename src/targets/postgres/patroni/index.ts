@@ -20,6 +20,7 @@ import { patroniLaunchSpec } from './launch.ts';
 import { readPatroniSettings, TTL_CHOICES } from './server-settings.ts';
 import { PATRONI_VERSION_SETTING } from './starter.ts';
 import { warnOfIgnoredOptions } from '../../server-options.ts';
+import { POSTGRES_REPLICATION } from '../replication.ts';
 
 /**
  * Patroni needs a few seconds to record a new standby as synchronous, and cannot promote it before. So a standby
@@ -96,6 +97,7 @@ export function makePatroniTarget(): Target {
       ...(await readDurabilitySettings(query)),
       ...(await readPatroniSettings(query)),
     }),
+    replication: POSTGRES_REPLICATION,
     // A promoted standby has no rows of unlogged tables.
     footprint: { findVolatileData: findUnloggedTable, losesDataInFailover: true },
     // Even a synchronous commit waits for only one standby, not for a majority.
