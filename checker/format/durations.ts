@@ -1,5 +1,5 @@
 // Operations that a log records with one time and a duration, instead of a start and an end.
-import type { Json } from '../history/history.ts';
+import type { EventType, Json } from '../history/history.ts';
 import type { JsonObject } from '../history/json.ts';
 import { formatValue } from './entries.ts';
 import type { FieldNameResolver } from './field-names.ts';
@@ -7,6 +7,8 @@ import { isNonEmpty } from './fields/sample.ts';
 import { formatFieldName, type DurationUsage } from './fields/usage.ts';
 import type { OperationParseOptions } from './parse-options.ts';
 import {
+  compareTimestamps,
+  isNoEndPlaceholder,
   NS_PER_TIME_UNIT,
   parseLength,
   resolutionOf,
@@ -40,8 +42,11 @@ export function findDurationAnchor(entries: readonly JsonObject[]): DurationAnch
 export function markAsInterval(fields: Record<string, Json>, anchor: DurationAnchor): void {
   const { [anchor]: time = null, duration } = fields;
   if (fields['process'] === 'nemesis') return;
-  fields['start'] = time;
-  if (isNonEmpty(duration) && Number(duration) !== -1) fields['end'] = time;
+  // An end that is a placeholder gives no start, even beside a duration such as that of a timeout.
+  const isEndless = anchor === 'end' && (time === '' || isNoEndPlaceholder(time));
+  fields['start'] = isEndless ? null : time;
+  if (isEndless) fields['end'] = time === '' ? null : time;
+  else if (isNonEmpty(duration) && Number(duration) !== -1) fields['end'] = time;
   else delete fields['end'];
 }
 
@@ -102,20 +107,26 @@ export class DurationReader {
     return [formatFieldName(this.#fields.timeName), formatFieldName(this.#fields.durationName)];
   }
 
-  /**
-   * Returns the bounds of an entry that `markAsInterval` has prepared, or an error message.
-   *
-   * @param isIndeterminate - whether the outcome is `info`, so that the end is irrelevant
-   */
-  read({ start, end, duration }: JsonObject, isIndeterminate: boolean): OperationBounds | string {
-    const time = this.#instants.parse(start);
-    if (time === undefined)
-      return `${this.#names[0]} is ${formatValue(start)}, expected a number or a date`;
+  /** Returns the bounds of an entry that `markAsInterval` has prepared, or an error message. */
+  read({ start, end, duration }: JsonObject, outcome: EventType): OperationBounds | string {
+    const isIndeterminate = outcome === 'info';
+    const isEndless = this.anchor === 'end' && start === null;
+    if (isEndless && isIndeterminate) return { start: undefined, end: undefined };
+    // An operation with a stated outcome may really end at 0, but not in 1970.
+    const isImpossible = isEndless && outcome === 'ok' && this.#instants.isSince1970;
+    const given = isEndless ? end : start;
+    const time = isImpossible ? undefined : this.#instants.parse(given);
+    if (time === undefined) {
+      const expected = isEndless
+        ? 'the time of the response (none where type is info)'
+        : 'a number or a date';
+      return `${this.#names[0]} is ${formatValue(given)}, expected ${expected}`;
+    }
     const { nsPerUnit } = this.#instants;
-    this.#timeResolutionNs = Math.min(this.#timeResolutionNs, resolutionOf(start, nsPerUnit));
-    if (end === undefined && isIndeterminate)
-      return { start: this.#isEnd ? undefined : time, end: undefined };
+    this.#timeResolutionNs = Math.min(this.#timeResolutionNs, resolutionOf(given, nsPerUnit));
     const length = parseLength(duration);
+    if (isIndeterminate && (length === undefined || end === undefined))
+      return { start: this.#isEnd ? undefined : time, end: undefined };
     if (length === undefined)
       return `${this.#names[1]} is ${formatValue(duration)}, expected a duration such as 3 or 3ms (none where type is info)`;
     const unitNs = length.isNumber ? this.#findUnitNs() : 1;
@@ -125,6 +136,8 @@ export class DurationReader {
     const resolutionNs = resolutionOf(duration, unitNs);
     this.#durationResolutionNs = Math.min(this.#durationResolutionNs, resolutionNs);
     const units = (length.amount * unitNs) / nsPerUnit;
+    if (!Number.isFinite(Math.abs(time.whole) + units))
+      return `${this.#names[1]} is ${formatValue(duration)}, which is too long for a duration`;
     if (this.#isEnd) return { start: shift(time, -units), end: isIndeterminate ? undefined : time };
     return { start: time, end: isIndeterminate ? undefined : shift(time, units) };
   }
@@ -142,12 +155,21 @@ export class DurationReader {
   }
 }
 
-function shift({ whole, rest }: Timestamp, units: number): Timestamp {
-  const wholeUnits = Math.trunc(units);
-  const fraction = Math.round((rest + (units - wholeUnits)) * FRACTION_STEPS);
+function shift(time: Timestamp, units: number): Timestamp {
+  const [wholeUnits, roundingError] = [Math.trunc(units), Math.floor(time.rest)];
+  const fraction = Math.round((time.rest - roundingError + (units - wholeUnits)) * FRACTION_STEPS);
   const carry = Math.floor(fraction / FRACTION_STEPS);
-  return {
-    whole: whole + wholeUnits + carry,
-    rest: (fraction - carry * FRACTION_STEPS) / FRACTION_STEPS,
-  };
+  const rest = (fraction - carry * FRACTION_STEPS) / FRACTION_STEPS;
+  const shifted = addExactly(time.whole, wholeUnits, roundingError + carry, rest);
+  // The grid must not move the start of a very short operation past its end.
+  return compareTimestamps(shifted, time) * Math.sign(units) > 0 ? shifted : time;
+}
+
+/** Adds three integers and a fraction. Above 2^53, the result keeps its rounding error in `rest`. */
+function addExactly(a: number, b: number, c: number, fraction: number): Timestamp {
+  if (Number.isSafeInteger(Math.abs(a) + Math.abs(b) + Math.abs(c)))
+    return { whole: a + b + c, rest: fraction };
+  const exact = BigInt(a) + BigInt(b) + BigInt(c);
+  const whole = Number(exact);
+  return { whole, rest: Number(exact - BigInt(whole)) + fraction };
 }

@@ -547,8 +547,7 @@ export class OperationInterpreter implements EntryInterpreter {
     if (outcome === undefined || outcome === 'invoke') {
       return `type is ${formatValue(type)}, expected an outcome: ok, fail or info${this.#suggestTypeMapping(type, f)}`;
     }
-    const bounds =
-      this.#durations?.read(fields, outcome === 'info') ?? this.#parseBounds(fields, outcome);
+    const bounds = this.#durations?.read(fields, outcome) ?? this.#parseBounds(fields, outcome);
     if (typeof bounds === 'string') return bounds;
     const problem = outcome === 'ok' ? this.#checkResult(fields) : undefined;
     if (problem !== undefined) return problem;

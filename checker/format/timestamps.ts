@@ -102,6 +102,11 @@ export class TimestampParser {
     return this.#isNumber === false ? 1 : this.#nsPerNumber;
   }
 
+  /** Whether the sampled times are Unix times. */
+  get isSince1970(): boolean {
+    return this.#isSince1970;
+  }
+
   /** The origin and unit, which allow comparison with another file's timestamps. */
   get clock(): TimeOriginAndUnit {
     const nsPerUnit = this.nsPerUnit;
@@ -268,11 +273,11 @@ const EXACT_TIMESTAMP_MAX = 10n ** 15n;
 /** The limit of a first time. Beyond it, two doubles cannot distinguish adjacent small times. */
 const ORIGIN_MAX = 1e30;
 
-/** Whether an end time is a placeholder for "never": 0, -1, a maximal integer or year 1. */
-function isNoEndPlaceholder(value: Json | undefined): boolean {
+/** Whether an end time is a placeholder for "never": a dash, 0, -1, a maximal integer or year 1. */
+export function isNoEndPlaceholder(value: Json | undefined): boolean {
   if (value === undefined || value === null) return true;
   const text = (typeof value === 'number' ? String(value) : asStringOrEmpty(value)).trim();
-  return /^(?:0(?:\.0+)?|-1(?:\.0+)?|inf(?:inity)?|2147483647|4294967295|9223372036854775807|18446744073709551615|0001-01-01.*)$/i.test(
+  return /^(?:-|nan|null|0(?:\.0+)?|-1(?:\.0+)?|inf(?:inity)?|2147483647|4294967295|9223372036854775807|18446744073709551615|0001-01-01.*)$/i.test(
     text,
   );
 }

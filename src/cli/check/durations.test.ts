@@ -196,3 +196,44 @@ test('a mapping that gives one field two meanings is told so', async () => {
     /^64 .*both input and output.*map it as value/s,
   );
 });
+
+describe('an end and a duration', () => {
+  const clocks: Record<string, (ms: number) => string> = {
+    seconds: (ms) => String(1_800_000_000 + ms / 1000),
+    nanoseconds: (ms) => String(1_800_000_000_000_000_077n + BigInt(ms) * 1_000_000n),
+    dates: (ms) => new Date(1_800_000_000_000 + ms).toISOString(),
+  };
+  const placeholders = ['', '-', '0', '-1', 'null', 'NaN', '9223372036854775807', '0001-01-01'];
+
+  test.each(Object.entries(clocks))(
+    'an operation whose end is a placeholder may take effect at any time (%s)',
+    async (_, at) => {
+      const rows = [`a,write,7,${at(40)},2`, `b,read,8,${at(90)},2`];
+      for (const end of placeholders) {
+        for (const lost of ['', '0', '30'].map((latency) => `c,write,8,${end},${latency}`)) {
+          for (const all of [rows.toSpliced(0, 0, lost), rows.toSpliced(2, 0, lost)]) {
+            const output = await run('check', csv('client,op,value,end,latency_ms', ...all));
+            expect(output, lost).toMatch(/^0 .*without an end time \(1\)/s);
+          }
+        }
+      }
+    },
+  );
+
+  test('a successful operation may end at 0, but not among Unix times', async () => {
+    const log = (end: number) =>
+      csv('client,op,value,end_ms,latency_ms,type', 'a,write,7,0,0,ok', `b,read,,${end},2,ok`);
+    expect(await run('check', log(50))).toMatch(/^1 /);
+    expect(await run('check', log(1_800_000_000_000).replace('end_ms', 'end'))).toMatch(
+      /^64 GONG-E102 .*end is "0", expected the time of the response/,
+    );
+  });
+
+  test.each([
+    ['far from the first one', '1800000000000000077', '13'],
+    ['with more digits than a sum keeps', '1', '2.0000000000009'],
+  ])('an operation without length does not end before its start, at a time %s', async (_, a, b) => {
+    const log = csv('client,op,value,end_ns,took_ns', `a,write,1,${a},0`, `b,write,2,${b},0`);
+    expect(await run('check', log)).toMatch(/^0 /);
+  });
+});
