@@ -31,3 +31,8 @@ export function entryOf(url: string): string {
 export function describeEndpoint(url: string): string {
   return variableOf(url) === undefined ? url : `${addressOf(url)} (${entryOf(url)})`;
 }
+
+/** The lookbehind keeps the time linear for a text with many slashes in its middle. */
+export function trimTrailingSlashes(text: string): string {
+  return text.replace(/(?<!\/)\/+$/, '');
+}

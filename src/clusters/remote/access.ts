@@ -1,4 +1,5 @@
 import type { UnexpectedExit } from '../../contracts/cluster.ts';
+import { trimTrailingSlashes } from '../../lib/endpoint.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type { WatchedShell } from './watched-shell.ts';
 
@@ -77,5 +78,5 @@ export function replaceInUrl(url: string, part: 'hostname' | 'port', value: stri
   const changed = new URL(url);
   if (changed[part] === value) return url;
   changed[part] = value;
-  return changed.href.replace(/\/+$/, '');
+  return trimTrailingSlashes(changed.href);
 }

@@ -37,7 +37,7 @@ export function variantOfEndpoints(list: string): NamedRunArgs {
     .trim()
     .replace(/^[^/]*\/\//, '')
     .replace(/^.*@/, '')
-    .replace(/\/?(\?.*)?$/, '');
+    .replace(/\/?(\?.*)?$/s, '');
   return { name, words: ['--endpoints', list] };
 }
 

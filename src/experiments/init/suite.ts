@@ -1,4 +1,5 @@
 import { usageError } from '../../lib/failure-message.ts';
+import { trimTrailingSlashes } from '../../lib/endpoint.ts';
 import { listPlaceholders, namesPeers, requireSeparatePorts } from '../../targets/start-command.ts';
 import { readComposeFlags } from '../../plan/flags/compose-flags.ts';
 import { NODE_COUNT_MAX } from '../../plan/flags/endpoints-flag.ts';
@@ -74,7 +75,7 @@ export async function resolvePlacement(flags: PlacementFlags, address: string): 
   }
   if (start !== undefined) return placeStartedNodes({ ...flags, start, cluster }, address);
   if (flags.nodes === undefined && flags.cluster === undefined)
-    return { options: { endpoints: address.replace(/\/+$/, '') }, nodes: 0 };
+    return { options: { endpoints: trimTrailingSlashes(address) }, nodes: 0 };
   throw placementError(
     `${flags.nodes === undefined ? '--cluster' : '--nodes'} needs --start`,
     'without a command, Gong cannot start nodes',

@@ -37,6 +37,19 @@ const toFlags = (target: string, endpoints: string, set: readonly string[] = [])
 const explain = (flags: RunFlags): Promise<string> =>
   planFlat(flags).then(() => 'accepted', formatErrorForTerminal);
 
+test.each(['?', '/', '&key=abcd'])(
+  'a URL with too many %j is refused without its text',
+  async (run) => {
+    vi.stubEnv('A', `postgres://app:hunter22@db/shop?a=${run.repeat(40_000)}x`);
+    for (const endpoints of ['env:A', `postgres://db/${run.repeat(40_000)}x`]) {
+      const message = await explain(toFlags('postgres', endpoints));
+      expect(message).toMatch(/GONG-E484 .* characters.*at most 32768/s);
+      expect(message).not.toContain('hunter22');
+      expect(message.length).toBeLessThan(500);
+    }
+  },
+);
+
 test.each([
   ['x://u:a%40b%2Fc%25@h:1/d%2Fb', { user: 'u', password: 'a@b/c%', port: 1, path: 'd/b' }],
   ['x://u:a#b?c+d:e@h/db', { password: 'a#b?c+d:e', host: 'h', path: 'db' }],

@@ -1,5 +1,5 @@
 import type { AcceptedEndpoints, ClusterAccessArgs, Target } from '../../contracts/target.ts';
-import { VARIABLE_PREFIX, variableOf } from '../../lib/endpoint.ts';
+import { trimTrailingSlashes, VARIABLE_PREFIX, variableOf } from '../../lib/endpoint.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
 import { acceptAddresses } from '../../targets/endpoints/address-only.ts';
@@ -76,9 +76,9 @@ export function readEndpoints(flags: GivenOptions): readonly string[] | undefine
   requireAddresses(entries.filter((_, i) => variables[i] === null));
   // Trailing slashes are removed so that a path can be appended.
   const urls = variables.map((variable, i) =>
-    variable === null ? (entries[i] ?? '').replace(/\/+$/, '') : readEndpointVariable(variable),
+    variable === null ? trimTrailingSlashes(entries[i] ?? '') : readEndpointVariable(variable),
   );
-  const normal = urls.map(revealUrl).map((url) => URL.parse(url)?.href.replace(/\/+$/, '') ?? url);
+  const normal = urls.map(revealUrl).map((url) => trimTrailingSlashes(URL.parse(url)?.href ?? url));
   const twice = normal.findIndex((url, i) => normal.indexOf(url) !== i);
   if (twice !== -1) {
     const [first, second] = [normal.indexOf(normal[twice] ?? ''), twice].map((i) => entries[i]);

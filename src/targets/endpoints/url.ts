@@ -2,7 +2,13 @@
  * Splits the URLs that providers issue. The class `URL` rejects or misreads several that the stores'
  * clients accept, such as a password with `#`, and its errors contain their input.
  */
-import { entryOf, VARIABLE_PREFIX, variableOf, withVariable } from '../../lib/endpoint.ts';
+import {
+  entryOf,
+  trimTrailingSlashes,
+  VARIABLE_PREFIX,
+  variableOf,
+  withVariable,
+} from '../../lib/endpoint.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { registerSecret } from '../../lib/secrets.ts';
 import type { UserError } from '../../lib/user-error.ts';
@@ -40,6 +46,9 @@ const NO_LOGIN_PATTERN = /^(?:\[[^\]]*\]|[^:/?@]+)(?::\d+)?(?:\/|\?[\w.-]+=)|^\/
 const SECRET_PARAMETER_PATTERN = /pass|pwd|secret|token|key$|^sig|credential/i;
 /** A login without a colon is a token instead of a user if it is this long. */
 const TOKEN_LENGTH_MIN = 12;
+/** Leaves room for a signed token. Every secret in a URL is searched in every error of a client. */
+const URL_LENGTH_MAX = 32_768;
+const SHOWN_LENGTH_MAX = 200;
 const ENCODING_FIX =
   'percent-encode the special characters of the user and the password, such as %40 for @, %2F for / and %25 for %';
 
@@ -51,7 +60,7 @@ const ENCODING_FIX =
 export function endpointError(url: string, problem: string, why: string, fix: string): UserError {
   const subject =
     variableOf(url) === undefined
-      ? `the endpoint ${url.split('?')[0]}`
+      ? `the endpoint ${url.slice(0, SHOWN_LENGTH_MAX).split('?')[0]}`
       : `the URL in ${entryOf(url)}`;
   return usageError({ code: 'GONG-E484', what: `${subject} ${problem}`, why, fix });
 }
@@ -88,9 +97,9 @@ export function revealUrl(url: string): string {
     const normalized = Object.assign(new URL('x://x'), { password: secret }).password;
     for (const form of [secret, decoded, normalized]) registerSecret(form);
   }
-  if (login !== undefined || rest.length > 1) registerSecret(revealed.replace(/\/+$/, ''));
+  if (login !== undefined || rest.length > 1) registerSecret(trimTrailingSlashes(revealed));
   // As in a literal URL, a path can be appended.
-  return rest.includes('?') ? revealed : revealed.replace(/\/+$/, '');
+  return rest.includes('?') ? revealed : trimTrailingSlashes(revealed);
 }
 
 /**
@@ -121,7 +130,7 @@ export function parseEndpointUrl(url: string): EndpointUrl {
     password,
     host: decode(host.replaceAll(/^\[|\]$/g, '')),
     port: port === '' ? undefined : Number(port),
-    path: decode(rest.replace(/\?.*/s, '').replaceAll(/^\/|\/+$/g, '')),
+    path: decode(trimTrailingSlashes(rest.replace(/\?.*/s, '')).replace(/^\//, '')),
     parameters: splitQuery(rest).map(([name, value]) => [decode(name), decode(value)]),
   };
 }
@@ -138,6 +147,13 @@ export function withAddress(url: string, scheme: string, host: string, port: num
 function splitUrl(url: string): UrlParts {
   const variable = variableOf(url);
   const text = variable === undefined ? url : readVariable(variable);
+  if (text.length > URL_LENGTH_MAX)
+    throw endpointError(
+      url,
+      `has ${text.length} characters`,
+      `a URL may have at most ${URL_LENGTH_MAX}`,
+      'pass only the URL of the server',
+    );
   const [, scheme, body] = URL_PATTERN.exec(text) ?? [];
   if (scheme === undefined || body === undefined)
     throw endpointError(
@@ -161,7 +177,7 @@ function splitUrl(url: string): UrlParts {
   const isHost = (one: string) =>
     HOST_PATTERN.test(one) && URL.canParse(`${scheme}://${one.replace(/^(?=:|$)/, 'localhost')}`);
   // SAFETY: a password with a stray delimiter must not be shown as a host or a path.
-  if (hosts.split(',').every(isHost) && !/^[^?]*@|\?[^=]*@/.test(rest))
+  if (hosts.split(',').every(isHost) && !/^[^?]*@|\?[^=?]*@/.test(rest))
     return { scheme, login, hosts, rest };
   const why = 'its host or port is invalid, or a special character of its password ends the login';
   throw endpointError(url, 'is malformed', why, ENCODING_FIX);

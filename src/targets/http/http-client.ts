@@ -1,4 +1,5 @@
 import type { HttpRequest } from '../../contracts/target.ts';
+import { trimTrailingSlashes } from '../../lib/endpoint.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { Connection } from './connection.ts';
 import { redirectTargets, responseListener } from './request-context.ts';
@@ -68,7 +69,7 @@ export class HttpClient implements AsyncDisposable {
       throw new TypeError(`${url} is not an HTTP URL`);
     }
     this.#connection = openConnection(url);
-    this.#base = pathname.replace(/\/+$/, '');
+    this.#base = trimTrailingSlashes(pathname);
     this.#origin = origin;
     this.#followsRedirects = options.followRedirects === true;
   }

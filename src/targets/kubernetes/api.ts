@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HttpRequest } from '../../contracts/target.ts';
+import { trimTrailingSlashes } from '../../lib/endpoint.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { unlessAborted } from '../../lib/unless-aborted.ts';
 import { type ChunkHandler, Connection, type HttpExchangeResult } from '../http/connection.ts';
@@ -62,7 +63,7 @@ export class ApiConnection implements AsyncDisposable {
   constructor({ url, credentials, renewal }: ApiServer) {
     this.#url = url;
     this.#connection = new Connection(url, credentials.tls);
-    this.#prefix = new URL(url).pathname.replace(/\/+$/, '');
+    this.#prefix = trimTrailingSlashes(new URL(url).pathname);
     this.#credentials = credentials;
     this.#renewal = renewal;
   }

@@ -1,6 +1,7 @@
 import path from 'node:path';
 import { parseDocument } from 'yaml';
 import { isRecord, type JsonObject } from '../responses.ts';
+import { trimTrailingSlashes } from '../../lib/endpoint.ts';
 import {
   accessError,
   createFileReader,
@@ -110,7 +111,7 @@ function parseServer(text: string, refuse: Refuse): string {
     const why = 'the server of the cluster is not an HTTP URL, or contains a user name or password';
     throw refuse(why, 'set server to a URL such as https://10.0.0.1:6443');
   }
-  return url.origin + url.pathname.replace(/\/+$/, '');
+  return url.origin + trimTrailingSlashes(url.pathname);
 }
 
 function parsePlugin(exec: JsonObject, directory: string, refuse: Refuse): ExecPlugin {
