@@ -7,6 +7,7 @@ import { readTextFile } from '../../results/text-file.ts';
 
 export const ROUND_TRIP_FORM = 'a duration with a unit, either 0ms or from 1ms to 10s';
 
+const LISTED_REGIONS_MAX = 10;
 const REGION_NAME = z
   .string()
   .regex(/^[^\p{C}\p{Zl}\p{Zp}]{1,60}$/u, 'expected a name of 1 to 60 printable characters');
@@ -55,9 +56,12 @@ function parseRegions(document: unknown, serverNodes: readonly string[]): Region
     const [issue] = error.issues;
     throw new Error(`${issue?.path.join('.') || 'the document'}: ${issue?.message}`);
   }
-  const { regions: names, rtt, nodes } = data;
-  const repeated = names.find((name, i) => names.indexOf(name) < i);
-  if (repeated !== undefined) throw new Error(`regions: ${repeated} appears twice`);
+  const { regions, rtt, nodes } = data;
+  const names = new Set<string>();
+  for (const name of regions) {
+    if (names.has(name)) throw new Error(`regions: ${name} appears twice`);
+    names.add(name);
+  }
   for (const [node, region] of Object.entries(nodes)) {
     requireRegion(names, region, `nodes.${node}`);
     if (/^n[1-9]\d*$/.test(node) || serverNodes.includes(node)) continue;
@@ -66,14 +70,14 @@ function parseRegions(document: unknown, serverNodes: readonly string[]): Region
   }
   const times = parseTimes(names, rtt);
   return {
-    names,
+    names: regions,
     placedNodes: new Map(Object.entries(nodes)),
     roundTripNs: (a, b) => times.get(pairKey(a, b)) ?? 0,
   };
 }
 
 function parseTimes(
-  names: readonly string[],
+  names: ReadonlySet<string>,
   rows: z.infer<typeof FILE_SCHEMA>['rtt'],
 ): ReadonlyMap<string, number> {
   const times = new Map<string, number>();
@@ -89,15 +93,18 @@ function parseTimes(
     }
   }
   for (const a of names) {
-    const missing = names.find((b) => a !== b && !times.has(pairKey(a, b)));
+    const missing = names.values().find((b) => a !== b && !times.has(pairKey(a, b)));
     if (missing !== undefined) throw new Error(`rtt lacks the time between ${a} and ${missing}`);
   }
   return times;
 }
 
-function requireRegion(names: readonly string[], region: string, location: string): void {
-  if (!names.includes(region))
-    throw new Error(`${location}: ${region} is not one of the regions ${names.join(', ')}`);
+function requireRegion(names: ReadonlySet<string>, region: string, location: string): void {
+  if (names.has(region)) return;
+  const listed = [...names.values().take(LISTED_REGIONS_MAX)].join(', ');
+  const others = names.size - LISTED_REGIONS_MAX;
+  const all = others > 0 ? `${listed} and ${others} more` : listed;
+  throw new Error(`${location}: ${region} is not one of the regions ${all}`);
 }
 
 function pairKey(a: string, b: string): string {

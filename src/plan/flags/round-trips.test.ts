@@ -64,6 +64,15 @@ test.each([
   });
 });
 
+test('the refusal of a file with very many regions lists only the first ones', async () => {
+  const regions = Array.from({ length: 30_000 }, (_, i) => `zone-${i}`);
+  const rtt = saveFile({ regions, rtt: { 'zone-0': { mars: '9s' } } });
+  await expect(configure({ rtt })).rejects.toMatchObject({
+    code: 'GONG-E985',
+    why: expect.stringMatching(/mars is not one of .*zone-9 and 29990 more$/),
+  });
+});
+
 test.each(['40', '-1ms', '10us', '11s', '', 'missing.json'])(
   '--rtt %j is rejected',
   async (rtt) => {
