@@ -35,13 +35,23 @@ const OPTIONS_SCHEMA = z.strictObject(
     }),
   ),
 );
+/** No hunt repeats a finding this often, and the time to compute a confidence bound grows with the count. */
+export const REPRODUCTION_RUNS_MAX = 100_000;
+/** The passes that confirm a fix of the rarest failure in that many runs, rounded up. */
+const PASSES_MAX = 1_000 * REPRODUCTION_RUNS_MAX;
+const COUNT_LIMITS = {
+  runs: REPRODUCTION_RUNS_MAX,
+  failed: REPRODUCTION_RUNS_MAX,
+  otherFindings: REPRODUCTION_RUNS_MAX,
+  passesToConfirm: PASSES_MAX,
+};
 const REPLAY_FILE_SCHEMA = z.looseObject({
   options: z.unknown().refine((value) => value !== undefined),
   finding: z.string().optional().catch(undefined),
   kind: z.string().optional().catch(undefined),
   reproduction: z
     .object({
-      passesToConfirm: z.number(),
+      passesToConfirm: z.number().min(1),
       runs: z.int().min(0).catch(0),
       failed: z.int().min(0).catch(0),
       otherFindings: z.int().min(0).catch(0),
@@ -73,7 +83,7 @@ export interface ReplayFile {
  * Reads the parts of a schedule that only replay files have. Returns undefined for any other path,
  * whose errors the reader of the faults reports.
  *
- * @throws UserError (`usage`, GONG-E122) if the options are invalid
+ * @throws UserError (`usage`, GONG-E122) if the options are invalid, or a count is too large
  */
 export function readReplayFile(schedule: string): ReplayFile | undefined {
   const isRunFile = ['manifest.json', 'cluster.jsonl'].includes(basename(schedule));
@@ -87,6 +97,7 @@ export function readReplayFile(schedule: string): ReplayFile | undefined {
   }
   const file = REPLAY_FILE_SCHEMA.safeParse(parsed).data;
   if (file === undefined) return undefined;
+  requirePlausibleCounts(path, Object(parsed).reproduction);
   const { data, error } = OPTIONS_SCHEMA.safeParse(file.options);
   if (data !== undefined)
     return {
@@ -101,6 +112,17 @@ export function readReplayFile(schedule: string): ReplayFile | undefined {
   const [issue] = error.issues;
   const location = ['options', ...(issue?.path ?? [])].map(String).join('.');
   throw invalidScheduleError(`${path}, ${location}`, issue?.message ?? '');
+}
+
+function requirePlausibleCounts(path: string, reproduction: unknown): void {
+  for (const [name, max] of Object.entries(COUNT_LIMITS)) {
+    const count: unknown = Reflect.get(Object(reproduction), name);
+    if (typeof count === 'number' && count > max)
+      throw invalidScheduleError(
+        `${path}, reproduction.${name}`,
+        `expected a count of at most ${max}, but found ${count}`,
+      );
+  }
 }
 
 /** Adds the options of the replay file that `schedule` names. Returns undefined without one. */

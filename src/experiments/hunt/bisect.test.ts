@@ -93,6 +93,20 @@ test.each([null, { runs: 10, failed: 0 }])(
   },
 );
 
+test.each([
+  ['runs', 3e6],
+  ['runs', 1e300],
+  ['otherFindings', 3e6],
+  ['passesToConfirm', 2e12],
+])('a replay whose count %s is %d is refused with the limit', async (name, count) => {
+  const reproduction = { runs: 10, failed: 10, passesToConfirm: 3, [name]: count };
+  await expect(judge(['same'], reproduction)).rejects.toMatchObject({
+    code: 'GONG-E122',
+    message: expect.stringContaining(`reproduction.${name}`),
+    why: expect.stringContaining('at most'),
+  });
+});
+
 test.each<ExitCode>([64, 70, 75, 130])('git ends the bisection after the exit code %i', (exit) => {
   expect(toGitExit(exit)).toBeGreaterThan(127);
 });
