@@ -917,7 +917,10 @@ export const ERROR_TEXTS: ErrorTexts = {
   ],
   E980: ['Gong cannot start nodes on Windows', 'run Gong in WSL 2'],
   E981: ['a YCSB workload file was passed to a command that checks a workload'],
-  E982: ['a YCSB workload file has an invalid value, or is not for the core workload'],
+  E982: [
+    'a YCSB workload file has an invalid value, exceeds 1 MiB, or is not for the core workload',
+    'correct the property, or shorten the file; a comment needs a line of its own',
+  ],
   E983: [
     'a comparison with the load of a benchmark has an option that only runs take, such as faults',
     'remove that option, or the options that select the load',

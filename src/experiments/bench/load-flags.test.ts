@@ -132,6 +132,14 @@ test.for([
   await expect(readFile(content)).rejects.toMatchObject({ code: 'GONG-E982' });
 });
 
+test('a YCSB file above the limit is refused with the limit, wherever its properties are', async () => {
+  const [properties, comments] = ['recordcount=5\n', '# notes\n'.repeat(140_000)];
+  const refusal = { code: 'GONG-E982', why: expect.stringContaining('1 MiB') };
+  await expect(readFile(properties + comments)).rejects.toMatchObject(refusal);
+  await expect(readFile(comments + properties)).rejects.toMatchObject(refusal);
+  await expect(readFile(properties.padEnd(2 ** 20, '#'))).resolves.toBeDefined();
+});
+
 test('a threshold names a function of every mix, or of one', async () => {
   const threshold = ['p99(read) < 5ms', 'p99(ycsb-b.read) < 5ms'];
   const { thresholds } = await read({ operations: 'ycsb-b,mixed:99/1', threshold });
