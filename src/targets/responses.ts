@@ -1,6 +1,7 @@
 import type { ServedByMetadata } from '../contracts/client.ts';
 import type { MembershipConfig } from '../contracts/cluster.ts';
 import { nodeId } from '../contracts/names.ts';
+import { hideSecretsInName } from '../lib/secrets.ts';
 
 /** An unvalidated JSON object. */
 export type JsonObject = Readonly<Record<string, unknown>>;
@@ -31,7 +32,7 @@ export function parseRespondingNode({
   appliedIndex,
 }: JsonObject): ServedByMetadata {
   return {
-    ...(typeof servedBy === 'string' && { servedBy }),
+    ...(typeof servedBy === 'string' && { servedBy: hideSecretsInName(servedBy) }),
     ...(typeof term === 'number' && { term }),
     ...(typeof appliedIndex === 'number' && { appliedIndex }),
   };
@@ -42,7 +43,7 @@ export function parseMembers(fields: JsonObject): MembershipConfig | undefined {
   const [voters, outgoing, learners] = ['voters', 'outgoing', 'learners'].map((name) => {
     const list = fields[name];
     const isValid = Array.isArray(list) && list.every((one) => typeof one === 'string');
-    return isValid ? list.map(nodeId) : undefined;
+    return isValid ? list.map((name) => nodeId(hideSecretsInName(name))) : undefined;
   });
   return voters && outgoing && learners && { voters, outgoing, learners };
 }

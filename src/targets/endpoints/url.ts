@@ -3,6 +3,7 @@
  * clients accept, such as a password with `#`, and its errors contain their input.
  */
 import {
+  addressOf,
   entryOf,
   trimTrailingSlashes,
   VARIABLE_PREFIX,
@@ -97,7 +98,8 @@ export function revealUrl(url: string): string {
     const normalized = Object.assign(new URL('x://x'), { password: secret }).password;
     for (const form of [secret, decoded, normalized]) registerSecret(form);
   }
-  if (login !== undefined || rest.length > 1) registerSecret(trimTrailingSlashes(revealed));
+  if (login !== undefined || rest.length > 1)
+    registerSecret(trimTrailingSlashes(revealed), addressOf(url));
   // As in a literal URL, a path can be appended.
   return rest.includes('?') ? revealed : trimTrailingSlashes(revealed);
 }

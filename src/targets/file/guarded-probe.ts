@@ -5,6 +5,7 @@ import type {
   TargetDefinition,
 } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
+import { hideSecrets, hideSecretsInName } from '../../lib/secrets.ts';
 import { responseListener } from '../http/request-context.ts';
 import { isRecord } from '../responses.ts';
 import { firstLine, formatError, formatValue, isProgrammingError } from './error-text.ts';
@@ -50,7 +51,7 @@ export async function probeNodeStatus(
     const status: unknown = await responseListener.run(
       ({ method, path }, received) => {
         if (WRONG_REQUEST_STATUSES.includes(received))
-          rejections.push(`${method} ${path} got status ${received}`);
+          rejections.push(hideSecrets(`${method} ${path} got status ${received}`));
       },
       () =>
         code.runWithTimeout(timeoutNs / MILLISECOND + TIMEOUT_GRACE_MS, () =>
@@ -112,7 +113,7 @@ export function validateStatus(
 function parseNodeStatus(status: Record<string, unknown>): NodeStatus {
   const text = (name: string): string | undefined => {
     const value = status[name];
-    return typeof value === 'string' ? value : undefined;
+    return typeof value === 'string' ? hideSecretsInName(value) : undefined;
   };
   const number = (name: string): number | undefined => {
     const value = status[name];

@@ -9,6 +9,7 @@ import type {
   TargetAdmin,
 } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
+import { hideSecrets } from '../../lib/secrets.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { UnparsedSettingValues } from '../define-settings.ts';
 import { revealUrl } from '../endpoints/url.ts';
@@ -258,7 +259,7 @@ async function toAdminOutcome(request: Promise<unknown>): Promise<AdminOutcome> 
   const { type, error } = isRecord(returned) ? returned : {};
   if (type === 'done') return { type };
   if ((type === 'refused' || type === 'unknown') && typeof error === 'string') {
-    return { type, error };
+    return { type, error: hideSecrets(error) };
   }
   const text = firstLine(formatValue(returned));
   return { type: 'unknown', error: `the target's admin function returned ${text}` };
