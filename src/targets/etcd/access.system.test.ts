@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -62,6 +63,7 @@ async function startEtcd(scheme: 'http' | 'https', flags: readonly string[] = []
 async function enableAuthentication(
   url: string,
   access: EtcdCredentials = anonymousCredentials(),
+  furtherRoot?: string,
 ): Promise<void> {
   await using gateway = new JsonGatewayClient(url, access);
   const send = async (what: string, body: object): Promise<void> => {
@@ -71,6 +73,10 @@ async function enableAuthentication(
   await vi.waitFor(() => send('user/add', { name: 'root', password: PASSWORD }), WAIT);
   await send('user/add', { name: 'guest', password: PASSWORD });
   await send('user/grant', { user: 'root', role: 'root' });
+  if (furtherRoot !== undefined) {
+    await send('user/add', { name: furtherRoot, password: PASSWORD });
+    await send('user/grant', { user: furtherRoot, role: 'root' });
+  }
   await send('enable', {});
 }
 
@@ -170,6 +176,62 @@ describe.runIf(await isTestDependencyAvailable('etcd'))(
       await enableAuthentication(url, readCredentials(parseSettings(own)));
       const both = probe({ ...own, 'etcd.user': 'root' });
       await expect(both).rejects.toThrow(refusal('common name'));
+    });
+
+    test('over gRPC, the common name of a certificate is the user of every request', async () => {
+      const { url } = await startEtcd('https', [
+        '--client-cert-auth',
+        `--cert-file=${certificateFile('n1.pem')}`,
+        `--key-file=${certificateFile('n1.key')}`,
+        `--trusted-ca-file=${certificateFile('ca.pem')}`,
+      ]);
+      const cacert = { 'etcd.cacert': certificateFile('ca.pem'), 'etcd.protocol': 'grpc' };
+      const identity = (name: string) => ({
+        ...cacert,
+        'etcd.cert': certificateFile(`${name}.pem`),
+        'etcd.key': certificateFile(`${name}.key`),
+      });
+      const own = identity('client');
+      const { subject } = new X509Certificate(readFileSync(own['etcd.cert']));
+      const user = /^CN=(.*)/m.exec(subject)?.[1];
+      await enableAuthentication(url, readCredentials(parseSettings(own)), user);
+      const timeoutNs = 20 * SECOND;
+      const target = targetWith({ ...own, 'etcd.locks': 'service' });
+      expect(await target.probe(url, timeoutNs)).toMatchObject({
+        id: 'default',
+        role: 'leader',
+        version: expect.stringMatching(/^3\./),
+      });
+      expect(await target.admin?.members?.(url, timeoutNs)).toMatchObject({ voters: ['default'] });
+
+      const connect = (model: string) =>
+        target.connect(url, { readMode: 'linearizable', model, inSessions: false });
+      await using list = connect('append-list');
+      const send = (f: string, value: Json) =>
+        list.invoke({ f, key: 'gong-cn-list', value }, timeoutNs);
+      // The second element arrives on an open watch, and spans many frames.
+      const elements = [1, 'x'.repeat(100_000)];
+      for (const [i, element] of elements.entries()) {
+        expect(await send('append', element)).toMatchObject({ type: 'ok' });
+        expect(await send('watch', null)).toMatchObject({ value: elements.slice(0, i + 1) });
+      }
+      await using locks = connect('lease-lock');
+      await vi.waitFor(async () => {
+        const acquire = { f: 'acquire', key: 'gong-lock', value: 60_000 };
+        expect(await locks.invoke(acquire, timeoutNs)).toMatchObject({ applied: true });
+      }, WAIT);
+
+      const servers = { urls: [url], timeoutNs };
+      expect(await target.footprint?.readQuotas?.(servers)).toHaveLength(1);
+      expect(await target.footprint?.removeKeys?.(servers, 'gong-cn-')).toBe(2);
+
+      const probe = (settings: Readonly<Record<string, string>>) =>
+        targetWith(settings).probe(url, timeoutNs);
+      await expect(probe(identity('n2'))).rejects.toThrow(refusal('permission'));
+      await expect(probe({ 'etcd.protocol': 'grpc' })).rejects.toThrow(refusal('is not trusted'));
+      await expect(probe(cacert)).rejects.toThrow(refusal('requires a client certificate'));
+      const plain = await target.probe(url.replace('https', 'http'), timeoutNs);
+      expect(plain).toMatchObject({ failure: expect.stringContaining('https://') as unknown });
     });
 
     test('the etcd password appears neither in the output nor in the run directory', async () => {

@@ -21,10 +21,12 @@ export interface EtcdCredentials {
   readonly user: User | undefined;
   /** The auth token from each node, by URL. It is empty if the node has authentication disabled. */
   readonly tokens: Map<string, string>;
+  /** Only over gRPC does etcd take the common name of a certificate as the user. */
+  readonly protocol: EtcdSettings['protocol'];
 }
 
 export function anonymousCredentials(): EtcdCredentials {
-  return { tls: undefined, user: undefined, tokens: new Map() };
+  return { tls: undefined, user: undefined, tokens: new Map(), protocol: 'gateway' };
 }
 
 /** @throws UserError (`usage`, GONG-E229) for a missing or invalid file or password */
@@ -34,6 +36,7 @@ export function readCredentials(settings: EtcdSettings): EtcdCredentials {
     tls: secureContext && { secureContext },
     user: readUserAndPassword(settings),
     tokens: new Map(),
+    protocol: settings.protocol,
   };
 }
 
@@ -140,7 +143,7 @@ const ACCESS_ERROR_PATTERNS = [
   {
     pattern: /CommonName of client/,
     why: "with authentication enabled, etcd's JSON gateway rejects certificates with a common name",
-    fix: 'set etcd.cert to a certificate without a common name; etcd.user identifies the user',
+    fix: 'pass --set etcd.protocol=grpc, or use etcd.user with a certificate that has no common name',
   },
   {
     pattern: /alert (bad certificate|certificate required|unknown ca|handshake failure)/,

@@ -2,7 +2,9 @@ import type { AdminOutcome } from '../../contracts/cluster.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { TargetAdmin } from '../../contracts/target.ts';
 import { assertNever } from '../../lib/assert.ts';
-import { JsonGatewayClient, type GatewayResult, asObjects } from './gateway.ts';
+import type { EtcdCredentials } from './access.ts';
+import { type EtcdApiClient, JsonGatewayClient, type GatewayResult, asObjects } from './gateway.ts';
+import { connectAlone } from './grpc.ts';
 import type { LaunchedNodeUrls, MemberIdNameMap } from './members.ts';
 import { type JoinInvitation, JOIN_INVITATION_PATH } from './standby.ts';
 
@@ -10,10 +12,11 @@ import { type JoinInvitation, JOIN_INVITATION_PATH } from './standby.ts';
 export function makeEtcdAdmin(
   names: MemberIdNameMap,
   nodes: LaunchedNodeUrls,
+  getAccess: () => EtcdCredentials,
 ): Required<TargetAdmin> {
   return {
     async members(url, timeoutNs) {
-      await using gateway = new JsonGatewayClient(url);
+      await using gateway = connectAlone(url, getAccess());
       const members = await listMembers(gateway, nodes, timeoutNs);
       if (members === undefined) return undefined;
       const voters = members.filter(({ hasStarted }) => hasStarted).map(({ name }) => nodeId(name));
@@ -48,7 +51,7 @@ export function makeEtcdAdmin(
     },
 
     async transferLeadership(url, to, timeoutNs) {
-      await using gateway = new JsonGatewayClient(url);
+      await using gateway = connectAlone(url, getAccess());
       // Refresh the ids, because a member that was removed and added again has a new one.
       await names.loadMemberList(gateway, timeoutNs);
       const targetID = names.idOf(to);
@@ -71,7 +74,7 @@ interface Member {
 }
 
 async function listMembers(
-  gateway: JsonGatewayClient,
+  gateway: EtcdApiClient,
   nodes: LaunchedNodeUrls,
   timeoutNs: number,
 ): Promise<readonly Member[] | undefined> {

@@ -5,7 +5,8 @@ import { BASIC_FOOTPRINT, tryEachServer } from '../footprint.ts';
 import { readMetric } from '../http/metrics.ts';
 import type { JsonObject } from '../responses.ts';
 import type { EtcdCredentials } from './access.ts';
-import { asNumber, asObjects, JsonGatewayClient, toBase64 } from './gateway.ts';
+import { asNumber, asObjects, toBase64 } from './gateway.ts';
+import { connectAlone } from './grpc.ts';
 
 const QUOTA_METRIC = 'etcd_server_quota_backend_bytes';
 
@@ -31,7 +32,7 @@ export function makeEtcdFootprint(getAccess: () => EtcdCredentials): Footprint {
 
   async function readQuota(url: string, timeoutNs: number): Promise<Quota | undefined> {
     const access = getAccess();
-    await using gateway = new JsonGatewayClient(url, access);
+    await using gateway = connectAlone(url, access);
     const status = await gateway.send('/v3/maintenance/status', {}, timeoutNs);
     if (status.type !== 'answer') return undefined;
     const { dbSize, dbSizeQuota, errors } = status.response;
@@ -67,7 +68,7 @@ export function makeEtcdFootprint(getAccess: () => EtcdCredentials): Footprint {
       const leftBytes = Math.min(...freeBytes) > 0 ? Math.min(...freeBytes) : Infinity;
       const keysMax = Math.floor(leftBytes / TOMBSTONE_BYTES);
       const { deleted, left } = await tryEachServer(servers.urls, async (url) => {
-        await using gateway = new JsonGatewayClient(url, getAccess());
+        await using gateway = connectAlone(url, getAccess());
         return await deletePrefix(keyPrefix, keysMax, async (path, body) => {
           const result = await gateway.send(path, body, servers.timeoutNs);
           if (result.type === 'answer') return result.response;

@@ -77,6 +77,47 @@ message LeaseGrantResponse {
 message LeaseRevokeRequest { int64 ID = 1; }
 message LeaseRevokeResponse { ResponseHeader header = 1; }
 
+message CompactionRequest { int64 revision = 1; bool physical = 2; }
+message CompactionResponse { ResponseHeader header = 1; }
+
+message WatchCreateRequest {
+  enum FilterType { NOPUT = 0; NODELETE = 1; }
+  bytes key = 1; bytes range_end = 2; int64 start_revision = 3; bool progress_notify = 4;
+  repeated FilterType filters = 5; bool prev_kv = 6; int64 watch_id = 7; bool fragment = 8;
+}
+message WatchProgressRequest {}
+message WatchRequest {
+  oneof request_union {
+    WatchCreateRequest create_request = 1; WatchProgressRequest progress_request = 3;
+  }
+}
+message Event {
+  enum EventType { PUT = 0; DELETE = 1; }
+  EventType type = 1; KeyValue kv = 2; KeyValue prev_kv = 3;
+}
+message WatchResponse {
+  ResponseHeader header = 1; int64 watch_id = 2; bool created = 3; bool canceled = 4;
+  int64 compact_revision = 5; string cancel_reason = 6; repeated Event events = 11;
+}
+
+message LockRequest { bytes name = 1; int64 lease = 2; }
+message LockResponse { ResponseHeader header = 1; bytes key = 2; }
+
+message StatusRequest {}
+message StatusResponse {
+  ResponseHeader header = 1; string version = 2; int64 dbSize = 3; uint64 leader = 4;
+  uint64 raftIndex = 5; uint64 raftTerm = 6; uint64 raftAppliedIndex = 7;
+  repeated string errors = 8; int64 dbSizeQuota = 12;
+}
+message DefragmentRequest {}
+message DefragmentResponse { ResponseHeader header = 1; }
+message MoveLeaderRequest { uint64 targetID = 1; }
+message MoveLeaderResponse { ResponseHeader header = 1; }
+
+message Member { uint64 ID = 1; string name = 2; repeated string peerURLs = 3; }
+message MemberListRequest { bool linearizable = 1; }
+message MemberListResponse { ResponseHeader header = 1; repeated Member members = 2; }
+
 message AuthenticateRequest { string name = 1; string password = 2; }
 message AuthenticateResponse { ResponseHeader header = 1; string token = 2; }
 `;
@@ -90,15 +131,19 @@ export interface GrpcMethod {
 }
 
 /** Like the gateway, the decoder omits default values, and returns bytes in base64. */
-const GATEWAY_FORMAT = { longs: String, bytes: String };
+const GATEWAY_FORMAT = { longs: String, bytes: String, enums: String };
 
 const { root } = protobuf.parse(MESSAGE_DEFINITIONS, { keepCase: true });
 
-function defineMethod(service: string, name: string): GrpcMethod {
-  const request = root.lookupType(`${name}Request`);
-  const response = root.lookupType(`${name}Response`);
+function defineMethod(
+  service: string,
+  name: string,
+  { messages = name, protoPackage = 'etcdserverpb' } = {},
+): GrpcMethod {
+  const request = root.lookupType(`${messages}Request`);
+  const response = root.lookupType(`${messages}Response`);
   return {
-    path: `/etcdserverpb.${service}/${name}`,
+    path: `/${protoPackage}.${service}/${name}`,
     encode: (body) => request.encode(request.fromObject(body)).finish(),
     decode: (bytes) => response.toObject(response.decode(bytes), GATEWAY_FORMAT),
   };
@@ -109,6 +154,13 @@ const METHODS_BY_GATEWAY_PATH: ReadonlyMap<string, GrpcMethod> = new Map([
   ['/v3/kv/put', defineMethod('KV', 'Put')],
   ['/v3/kv/deleterange', defineMethod('KV', 'DeleteRange')],
   ['/v3/kv/txn', defineMethod('KV', 'Txn')],
+  ['/v3/kv/compaction', defineMethod('KV', 'Compact', { messages: 'Compaction' })],
+  ['/v3/watch', defineMethod('Watch', 'Watch')],
+  ['/v3/lock/lock', defineMethod('Lock', 'Lock', { protoPackage: 'v3lockpb' })],
+  ['/v3/maintenance/status', defineMethod('Maintenance', 'Status')],
+  ['/v3/maintenance/defragment', defineMethod('Maintenance', 'Defragment')],
+  ['/v3/maintenance/transfer-leadership', defineMethod('Maintenance', 'MoveLeader')],
+  ['/v3/cluster/member/list', defineMethod('Cluster', 'MemberList')],
   ['/v3/lease/grant', defineMethod('Lease', 'LeaseGrant')],
   ['/v3/lease/revoke', defineMethod('Lease', 'LeaseRevoke')],
   ['/v3/auth/authenticate', defineMethod('Auth', 'Authenticate')],

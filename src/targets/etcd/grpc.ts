@@ -2,7 +2,7 @@ import { getOrCreate } from '../../lib/get-or-create.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { type GrpcCall, GrpcChannel } from '../http/grpc-channel.ts';
 import type { EtcdCredentials } from './access.ts';
-import { EtcdApiClient, type GatewayResult } from './gateway.ts';
+import { EtcdApiClient, type GatewayResult, JsonGatewayClient } from './gateway.ts';
 import type * as GrpcMethods from './grpc-methods.ts';
 
 /** The channel to one node, and the number of open clients that use it. */
@@ -11,8 +11,21 @@ interface SharedChannel {
   clients: number;
 }
 
+const CLOSED_HANDSHAKE_PATTERN = /^no HTTP\/2 connection: .*(?:server closed|ECONNRESET)/;
+
 /** Protocol Buffers are loaded on first use, which saves other commands their start-up time. */
 let methods: typeof GrpcMethods | undefined;
+
+export async function loadGrpcMethods(): Promise<typeof GrpcMethods> {
+  return (methods ??= await import('./grpc-methods.ts'));
+}
+
+/** Returns a client with a connection of its own, in the protocol of the credentials. */
+export function connectAlone(url: string, access: EtcdCredentials): EtcdApiClient {
+  return access.protocol === 'grpc'
+    ? new GrpcClientPool(access).connect(url)
+    : new JsonGatewayClient(url, access);
+}
 
 /**
  * Creates gRPC clients. All clients of a node share one connection, like the goroutines of a
@@ -44,16 +57,22 @@ class GrpcClient extends EtcdApiClient {
   }
 
   protected async sendOnce(path: string, body: object, deadlineNs: number): Promise<GatewayResult> {
-    methods ??= await import('./grpc-methods.ts');
+    const { grpcMethodOf } = methods ?? (await loadGrpcMethods());
     if (this.#isClosed) return { type: 'refused', error: 'the client closed the connection' };
-    const method = methods.grpcMethodOf(path);
+    const method = grpcMethodOf(path);
     const authorization = this.access.tokens.get(this.url) ?? '';
     const request = { path: method.path, authorization, message: method.encode(body) };
     this.#latestCall = this.#shared.channel.call(request, deadlineNs);
     const result = await this.#latestCall.result;
     if (result.type === 'status') return this.classifyError(`gRPC ${result.code}`, result.text);
-    if (result.type !== 'answer')
-      return { type: result.type === 'never-sent' ? 'refused' : 'unknown', error: result.error };
+    if (result.type !== 'answer') {
+      const { type, error } = result;
+      return {
+        type: type === 'never-sent' ? 'refused' : 'unknown',
+        error,
+        ...(CLOSED_HANDSHAKE_PATTERN.test(error) && { isClosedByServer: true }),
+      };
+    }
     try {
       return { type: 'answer', response: method.decode(result.message) };
     } catch (error) {

@@ -30,7 +30,7 @@ import {
   asNumber,
   toBase64,
 } from './gateway.ts';
-import { GrpcClientPool } from './grpc.ts';
+import { connectAlone, GrpcClientPool } from './grpc.ts';
 import { etcdLaunchSpec, locateEtcd } from './launch.ts';
 import { headerOf, LaunchedNodeUrls, MemberIdNameMap } from './members.ts';
 import { SUPPORTED_FUNCTIONS, SUPPORTED_MODELS, toGatewayRequest } from './requests.ts';
@@ -72,7 +72,7 @@ function promiseLeases(settings: Readonly<Record<string, string>>): LeasePromise
   return locks === 'service' ? undefined : { toleranceNs: (shortestSeconds + 1.5) * SECOND };
 }
 
-/** Creates the target for etcd 3.4 and later. Probes, watches and admin requests always use the JSON gateway. */
+/** Creates the target for etcd 3.4 and later. */
 export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls()): EtcdTarget {
   const names = new MemberIdNameMap();
   const admitted = new Set<string>();
@@ -80,6 +80,9 @@ export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls())
   let parsed = parseSettings({});
   /** Undefined if the clients use the gateway. */
   let grpc: GrpcClientPool | undefined;
+  // A launched node in standby speaks only the gateway's protocol, so there only operations use gRPC.
+  const getAccess = (): EtcdCredentials =>
+    nodes.peerUrls.size === 0 ? access : { ...access, protocol: 'gateway' };
   // A prepared request cannot carry a login or a client certificate.
   const canPrepareRequests = (): boolean =>
     grpc === undefined && access.user === undefined && access.tls === undefined;
@@ -108,7 +111,7 @@ export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls())
         { 'etcd.locks': 'service' },
       ],
     },
-    faults: makeMaintenanceFaults(() => access),
+    faults: makeMaintenanceFaults(getAccess),
     dataFiles: ['member/wal/*.wal', 'member/snap/*'],
     snapshots: { ...ETCD_SNAPSHOTS, shortenLog },
     fatalPatterns: FATAL_LOG_PATTERNS,
@@ -146,16 +149,16 @@ export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls())
     // A follower's randomized timeout is at most twice the configured value.
     electionTimeoutNsMax: (settings) => 2 * parseSettings(settings).electionTimeoutNs,
     probe: (url, timeoutNs) =>
-      probeMemberStatus(url, timeoutNs, { names, nodes, access, admitted }),
-    admin: makeEtcdAdmin(names, nodes),
-    footprint: makeEtcdFootprint(() => access),
+      probeMemberStatus(url, timeoutNs, { names, nodes, access: getAccess(), admitted }),
+    admin: makeEtcdAdmin(names, nodes, getAccess),
+    footprint: makeEtcdFootprint(getAccess),
     connect(url, options) {
       if (options.model === 'lease-lock' && parsed.locks === 'service')
-        return new LockServiceClient(url, access);
+        return new LockServiceClient(url, getAccess());
       const api = grpc?.connect(url) ?? new JsonGatewayClient(url, access);
       return connectTo(url, api, options, {
         names,
-        access,
+        access: getAccess(),
         requestsProgress: parsed.progressRequests,
       });
     },
@@ -222,7 +225,7 @@ async function probeMemberStatus(
   timeoutNs: number,
   { names, nodes, access, admitted }: ClusterProbeState,
 ): Promise<NodeStatus | ProbeFailure | undefined> {
-  await using gateway = new JsonGatewayClient(url, access);
+  await using gateway = connectAlone(url, access);
   const mustCheckAccess = nodes.peerUrls.size === 0 && !admitted.has(url);
   const requireAccess = (result: GatewayResult): void => {
     const refusal =

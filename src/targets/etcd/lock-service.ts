@@ -3,7 +3,8 @@ import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import type { JsonObject } from '../responses.ts';
 import type { EtcdCredentials } from './access.ts';
-import { asNumber, asObjects, JsonGatewayClient, toBase64 } from './gateway.ts';
+import { asNumber, asObjects, type EtcdApiClient, toBase64 } from './gateway.ts';
+import { connectAlone } from './grpc.ts';
 import { headerOf } from './members.ts';
 import { prefixRange } from './requests.ts';
 
@@ -36,14 +37,14 @@ class StepError extends Error {
 export class LockServiceClient implements Client {
   readonly #url: string;
   readonly #access: EtcdCredentials;
-  readonly #gateway: JsonGatewayClient;
+  readonly #gateway: EtcdApiClient;
   #acquires = 0;
   #endMs = 0;
 
   constructor(url: string, access: EtcdCredentials) {
     this.#url = url;
     this.#access = access;
-    this.#gateway = new JsonGatewayClient(url, access);
+    this.#gateway = connectAlone(url, access);
   }
 
   async invoke({ f, key = '', value }: Invocation, deadlineNs: number): Promise<Completion> {
@@ -85,7 +86,7 @@ export class LockServiceClient implements Client {
 
   /** Returns undefined if the lock was not granted in time. Closing the connection cancels the request. */
   async #waitForLock(name: string, lease: string, waitNs: number): Promise<JsonObject | undefined> {
-    await using waiting = new JsonGatewayClient(this.#url, this.#access);
+    await using waiting = connectAlone(this.#url, this.#access);
     const result = await waiting.send('/v3/lock/lock', { name: toBase64(name), lease }, waitNs);
     return result.type === 'answer' ? result.response : undefined;
   }

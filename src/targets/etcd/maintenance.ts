@@ -5,7 +5,8 @@ import { SECOND } from '../../lib/duration.ts';
 import type { JsonObject } from '../responses.ts';
 import { toStoreError } from '../store-error.ts';
 import type { EtcdCredentials } from './access.ts';
-import { asNumber, type GatewayResult, JsonGatewayClient, toBase64 } from './gateway.ts';
+import { asNumber, type GatewayResult, toBase64 } from './gateway.ts';
+import { connectAlone } from './grpc.ts';
 import { headerOf } from './members.ts';
 
 const REQUEST_TIMEOUT_NS = 2 * SECOND;
@@ -31,7 +32,7 @@ export function makeMaintenanceFaults(
     body: object,
     timeoutNs: number = REQUEST_TIMEOUT_NS,
   ): Promise<GatewayResult> => {
-    await using gateway = new JsonGatewayClient(url, getAccess());
+    await using gateway = connectAlone(url, getAccess());
     return await gateway.send(path, body, timeoutNs);
   };
   const request = async (...args: Parameters<typeof send>): Promise<JsonObject> => {

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../responses.ts';
-import { asObject, type JsonGatewayClient, asObjects } from './gateway.ts';
+import { asObject, type EtcdApiClient, asObjects } from './gateway.ts';
 
 /** The URLs of launched nodes by name. etcd's member list omits non-members. */
 export class LaunchedNodeUrls {
@@ -24,7 +24,7 @@ export class MemberIdNameMap {
   }
 
   /** Loads the member list from one node. A stale list is fine, because names never change. */
-  async loadMemberList(gateway: JsonGatewayClient, timeoutNs: number): Promise<void> {
+  async loadMemberList(gateway: EtcdApiClient, timeoutNs: number): Promise<void> {
     const result = await gateway.send('/v3/cluster/member/list', {}, timeoutNs);
     if (result.type !== 'answer') return;
     for (const { ID: id, name } of asObjects(result.response['members'])) {

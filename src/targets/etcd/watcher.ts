@@ -1,7 +1,7 @@
-import { Connection } from '../http/connection.ts';
 import type { JsonObject } from '../responses.ts';
-import { type EtcdCredentials, authHeaders, anonymousCredentials } from './access.ts';
-import { asObject, fromBase64, JsonGatewayClient, asNumber, asObjects } from './gateway.ts';
+import { type EtcdCredentials, anonymousCredentials } from './access.ts';
+import { asObject, fromBase64, asNumber, asObjects } from './gateway.ts';
+import { connectAlone } from './grpc.ts';
 import { streamWatch } from './watch-stream.ts';
 
 export interface PutEvent {
@@ -26,7 +26,7 @@ export class WatchEventRecorder implements AsyncDisposable {
   #lastRevision = 0;
   /** The first revision that is not compacted, once etcd has reported it. */
   #firstRevision = 0;
-  #connection: Connection | undefined;
+  #connection: AsyncDisposable | undefined;
   /** Called after each message, and with a reason when the connection ends. */
   #listener: ((ended?: string) => void) | undefined;
 
@@ -74,7 +74,7 @@ export class WatchEventRecorder implements AsyncDisposable {
     const to = this.#firstRevision - 1;
     const revisions = { min_mod_revision: this.#lastRevision + 1, max_mod_revision: to };
     const body = { ...this.#range, ...revisions, sort_order: 'ASCEND', sort_target: 'MOD' };
-    await using gateway = new JsonGatewayClient(this.#url, this.#access);
+    await using gateway = connectAlone(this.#url, this.#access);
     const found = await gateway.send('/v3/kv/range', body, deadlineNs);
     if (found.type !== 'answer') {
       return `events before revision ${to + 1} were compacted, and reading their keys failed: ${found.error}`;
@@ -108,8 +108,6 @@ export class WatchEventRecorder implements AsyncDisposable {
   }
 
   #openWatchStream(): void {
-    const connection = new Connection(this.#url, this.#access.tls);
-    this.#connection = connection;
     const request = { ...this.#range, start_revision: String(this.#lastRevision + 1) };
     const end = (reason: string): void => {
       if (this.#connection !== connection) return;
@@ -117,12 +115,12 @@ export class WatchEventRecorder implements AsyncDisposable {
       void connection[Symbol.asyncDispose]();
       this.#listener?.(reason);
     };
-    streamWatch(connection, {
+    const connection = streamWatch(this.#url, this.#access, {
       request,
-      headers: authHeaders(this.#access, this.#url),
       onResult: (result) => this.#recordWatchMessage(result),
       onEnd: end,
     });
+    this.#connection = connection;
   }
 
   #recordWatchMessage(result: JsonObject): void {

@@ -1,7 +1,7 @@
 import { unescape } from 'node:querystring';
 import { MILLISECOND } from '../../lib/duration.ts';
 import type { TlsOptions } from './connection.ts';
-import { encodeHeaders } from './hpack.ts';
+import { encodeHeaders, type HeaderField } from './hpack.ts';
 import { Http2Connection, type Http2Result, type PendingExchange } from './http2-connection.ts';
 
 /** The result of one unary gRPC call. `never-sent` includes a call that no server has processed. */
@@ -13,6 +13,9 @@ export type GrpcCallResult =
 
 export type GrpcCall = PendingExchange<GrpcCallResult>;
 
+/** The end of a streaming call. Its status may be OK. */
+export type GrpcStreamEnd = Exclude<GrpcCallResult, { type: 'answer' }>;
+
 export interface GrpcRequest {
   /** The service and the method, such as `/etcdserverpb.KV/Put`. */
   readonly path: string;
@@ -21,8 +24,11 @@ export interface GrpcRequest {
   readonly message: Uint8Array;
 }
 
+const OK_STATUS: GrpcStreamEnd = { type: 'status', code: 0, text: '' };
 /** A compression flag and a 32-bit length precede each message. */
 const PREFIX_BYTES = 5;
+/** Keeps a wrong length in a stream from exhausting memory. */
+const STREAMED_MESSAGE_BYTES_MAX = 256 * 2 ** 20;
 /**
  * How often a refused call is sent again. The renewal of a connection does not count, because the
  * server has then processed other calls, and the call has moved up in the queue.
@@ -30,7 +36,7 @@ const PREFIX_BYTES = 5;
 const RESENDS_MAX = 5;
 
 /**
- * Sends unary gRPC calls to one server. Concurrent calls share one connection, as they do in gRPC's
+ * Sends gRPC calls to one server. Concurrent calls share one connection, as they do in gRPC's
  * own libraries. The channel connects lazily. It sends a call again only if the server guarantees
  * that it has not processed the call, so no call takes effect twice.
  *
@@ -53,11 +59,7 @@ export class GrpcChannel {
 
   /** @param deadlineNs - the timeout, relative to now */
   call(request: GrpcRequest, deadlineNs: number): GrpcCall {
-    const { message } = request;
-    const body = Buffer.allocUnsafe(PREFIX_BYTES + message.length);
-    body.writeUInt8(0, 0);
-    body.writeUInt32BE(message.length, 1);
-    body.set(message, PREFIX_BYTES);
+    const body = withPrefix(request.message);
     const headers = this.#headersOf(request);
     const beganMs = performance.now();
     let exchange = this.#connect().request(headers, body, deadlineNs);
@@ -78,6 +80,32 @@ export class GrpcChannel {
     return { result: exchange.result.then(finish), cancel };
   }
 
+  /**
+   * Sends all messages of a streaming call, and passes on those of the server until the call ends.
+   * The call has no timeout, and is never sent again.
+   */
+  stream(
+    method: Omit<GrpcRequest, 'message'>,
+    messages: readonly Uint8Array[],
+    onMessage: (message: Buffer) => void,
+  ): PendingExchange<GrpcStreamEnd> {
+    const body = Buffer.concat(messages.map(withPrefix));
+    const onData = splitIntoMessages(onMessage);
+    const { result, cancel } = this.#connect().request(
+      this.#headersOf(method),
+      body,
+      Infinity,
+      onData,
+    );
+    const finish = (response: Http2Result): GrpcStreamEnd => {
+      if (response.type === 'answer') return parseStatus(response.fields);
+      return response.type === 'unprocessed'
+        ? { type: 'never-sent', error: response.error }
+        : response;
+    };
+    return { result: result.then(finish), cancel };
+  }
+
   /** Closes the connection once its calls have ended. A later call opens a new one. */
   disconnect(): void {
     this.#connection?.retire();
@@ -89,7 +117,7 @@ export class GrpcChannel {
     return this.#connection;
   }
 
-  #headersOf({ path, authorization }: GrpcRequest): Buffer {
+  #headersOf({ path, authorization }: Omit<GrpcRequest, 'message'>): Buffer {
     const cached = this.#headers.get(path);
     if (cached?.authorization === authorization) return cached.block;
     const block = encodeHeaders([
@@ -110,13 +138,8 @@ export class GrpcChannel {
 function parseResponse(response: Exclude<Http2Result, { type: 'unprocessed' }>): GrpcCallResult {
   if (response.type !== 'answer') return response;
   const { fields, body } = response;
-  const field = (wanted: string): string | undefined =>
-    fields.findLast(([name]) => name === wanted)?.[1];
-  const code = field('grpc-status');
-  if (code === undefined)
-    return { type: 'maybe-sent', error: `HTTP status ${field(':status')} without a gRPC status` };
-  if (code !== '0')
-    return { type: 'status', code: Number(code), text: unescape(field('grpc-message') ?? '') };
+  const status = parseStatus(fields);
+  if (status.type !== 'status' || status.code !== 0) return status;
   const isOneMessage =
     body.length >= PREFIX_BYTES &&
     body[0] === 0 &&
@@ -124,4 +147,44 @@ function parseResponse(response: Exclude<Http2Result, { type: 'unprocessed' }>):
   return isOneMessage
     ? { type: 'answer', message: body.subarray(PREFIX_BYTES) }
     : { type: 'maybe-sent', error: 'the response is not one uncompressed gRPC message' };
+}
+
+function parseStatus(fields: readonly HeaderField[]): GrpcStreamEnd {
+  const field = (wanted: string): string | undefined =>
+    fields.findLast(([name]) => name === wanted)?.[1];
+  const code = field('grpc-status');
+  if (code === undefined)
+    return { type: 'maybe-sent', error: `HTTP status ${field(':status')} without a gRPC status` };
+  if (code === '0') return OK_STATUS;
+  // A malformed code, such as an empty one, must not count as OK.
+  return { type: 'status', code: Number(code) || NaN, text: unescape(field('grpc-message') ?? '') };
+}
+
+function withPrefix(message: Uint8Array): Buffer {
+  const bytes = Buffer.allocUnsafe(PREFIX_BYTES + message.length);
+  bytes.writeUInt8(0, 0);
+  bytes.writeUInt32BE(message.length, 1);
+  bytes.set(message, PREFIX_BYTES);
+  return bytes;
+}
+
+/** Returns a consumer of the chunks of a stream, which throws for a malformed message. */
+function splitIntoMessages(onMessage: (message: Buffer) => void): (chunk: Buffer) => void {
+  let chunks: Buffer[] = [];
+  let [buffered, needed] = [0, PREFIX_BYTES];
+  return (chunk) => {
+    chunks.push(chunk);
+    buffered += chunk.length;
+    if (buffered < needed) return;
+    let bytes = Buffer.concat(chunks);
+    for (needed = PREFIX_BYTES; bytes.length >= PREFIX_BYTES; needed = PREFIX_BYTES) {
+      needed += bytes.readUInt32BE(1);
+      if (bytes[0] !== 0 || needed > STREAMED_MESSAGE_BYTES_MAX)
+        throw new Error('a gRPC message is compressed or too large');
+      if (bytes.length < needed) break;
+      onMessage(bytes.subarray(PREFIX_BYTES, needed));
+      bytes = bytes.subarray(needed);
+    }
+    [chunks, buffered] = [[bytes], bytes.length];
+  };
 }

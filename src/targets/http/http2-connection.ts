@@ -42,9 +42,12 @@ interface Stream {
   credit: number;
   readonly fields: HeaderField[];
   readonly chunks: Buffer[];
+  /** Of a streamed response: only those since its last window update. */
   receivedBytes: number;
   readonly resolve: (result: Http2Result) => void;
-  readonly timer: NodeJS.Timeout;
+  readonly timer: NodeJS.Timeout | undefined;
+  /** Takes the body in place of `chunks`, if the response is a stream. */
+  readonly onData: ((chunk: Buffer) => void) | undefined;
 }
 
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
@@ -54,7 +57,7 @@ const CANCEL_ERROR_CODE = 8;
 const DEFAULT_WINDOW_BYTES = 65_535;
 /** Keeps an endless response from exhausting memory. */
 const RESPONSE_BYTES_MAX = 16 * 2 ** 20;
-/** The window of the connection, and of each stream. A stream therefore needs no window update. */
+/** The window of the connection, and of each stream. Only a streamed response needs a window update. */
 const RECEIVE_WINDOW_BYTES = 2 ** 30;
 /** Stream ids have 31 bits, and a client uses every second one. */
 const REQUESTS_MAX = 2 ** 29;
@@ -109,9 +112,15 @@ export class Http2Connection {
   /**
    * @param headerBlock - the result of `encodeHeaders`, which must fit into one frame
    * @param body - not empty
-   * @param deadlineNs - the timeout, relative to now
+   * @param deadlineNs - the timeout, relative to now; may be infinite
+   * @param onData - receives the body as it arrives, without a limit on its size. If it throws, the connection fails
    */
-  request(headerBlock: Buffer, body: Buffer, deadlineNs: number): PendingExchange<Http2Result> {
+  request(
+    headerBlock: Buffer,
+    body: Buffer,
+    deadlineNs: number,
+    onData?: (chunk: Buffer) => void,
+  ): PendingExchange<Http2Result> {
     const { promise: result, resolve } = Promise.withResolvers<Http2Result>();
     const late = (): void => this.#fail(stream, 'timed out waiting for a response');
     const stream: Stream = {
@@ -123,7 +132,8 @@ export class Http2Connection {
       chunks: [],
       receivedBytes: 0,
       resolve,
-      timer: setTimeout(late, deadlineNs / MILLISECOND),
+      timer: deadlineNs === Infinity ? undefined : setTimeout(late, deadlineNs / MILLISECOND),
+      onData,
     };
     this.#queued.add(stream);
     if (++this.#requestCount >= REQUESTS_MAX) this.retire();
@@ -263,7 +273,15 @@ export class Http2Connection {
       this.#unacknowledgedBytes = 0;
     }
     if (stream === undefined) return;
-    stream.chunks.push(contentOf(frame));
+    if (stream.onData === undefined) {
+      stream.chunks.push(contentOf(frame));
+      return this.#advance(stream, frame);
+    }
+    if (stream.receivedBytes >= RESPONSE_BYTES_MAX / 2) {
+      this.#write(FRAME_TYPE.windowUpdate, 0, stream.id, uint32(stream.receivedBytes));
+      stream.receivedBytes = 0;
+    }
+    stream.onData(contentOf(frame));
     this.#advance(stream, frame);
   }
 

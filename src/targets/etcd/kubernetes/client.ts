@@ -4,10 +4,9 @@ import type {
   Invocation,
   ServedByMetadata,
 } from '../../../contracts/client.ts';
-import { Connection } from '../../http/connection.ts';
 import type { JsonObject } from '../../responses.ts';
 import { toStoreError } from '../../store-error.ts';
-import { type EtcdCredentials, authHeaders } from '../access.ts';
+import type { EtcdCredentials } from '../access.ts';
 import { asObject, type EtcdApiClient, asNumber, asObjects } from '../gateway.ts';
 import { headerOf } from '../members.ts';
 import { prefixRange } from '../requests.ts';
@@ -84,7 +83,7 @@ type WatchEvent = StoredObject & { readonly previous: number };
 /** A namespace watch that stays open between operations. Events are passed on unvalidated. */
 class Informer implements AsyncDisposable {
   readonly #namespace: string;
-  readonly #connection: Connection;
+  readonly #connection: AsyncDisposable;
   readonly #messages: (WatchEvent | { readonly bookmark: number })[] = [];
   /** The revision of the last event that has been returned. */
   #position: number;
@@ -99,8 +98,7 @@ class Informer implements AsyncDisposable {
   ) {
     this.#namespace = namespace;
     this.#position = after;
-    this.#connection = new Connection(url, access.tls);
-    streamWatch(this.#connection, {
+    this.#connection = streamWatch(url, access, {
       request: {
         ...prefixRange(namespace),
         start_revision: String(after + 1),
@@ -108,7 +106,6 @@ class Informer implements AsyncDisposable {
         progress_notify: true,
       },
       requestsProgress,
-      headers: authHeaders(access, url),
       onResult: (result) => this.#recordWatchMessage(result),
       onEnd: (reason) => this.#endWatch(reason),
     });
