@@ -505,6 +505,7 @@ export const ERROR_TEXTS: ErrorTexts = {
   E365: ['the directories belong to different sweeps'],
   E366: ['the shards differ in their options, store build or machine type'],
   E367: ['a stored sweep is incomplete or damaged'],
+  E368: ['a line of the log of nightly runs is malformed', 'correct or delete the line'],
   E380: [
     'the configuration file cannot be loaded',
     'check the path, and correct the syntax error, import or exception that the message names',

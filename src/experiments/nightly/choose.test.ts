@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Combination } from './combinations.ts';
 import { chooseNextRun } from './choose.ts';
-import type { LoggedRun } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 
 const cells: readonly Combination[] = ['a', 'b', 'c'].map((id) => ({
   id,

@@ -1,5 +1,6 @@
 import type { Combination } from './combinations.ts';
-import { isViolationOrCrashExit, type LoggedRun } from './log.ts';
+import { isViolationOrCrashExit } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 
 export interface NextRunSelection {
   readonly cell: Combination;

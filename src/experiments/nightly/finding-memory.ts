@@ -1,5 +1,6 @@
 import type { Combination } from './combinations.ts';
-import type { LoggedReplay, LoggedRun, NightlyLog, ReplayContent } from './log.ts';
+import type { NightlyLog } from './log.ts';
+import type { LoggedReplay, LoggedRun, ReplayContent } from './log-line.ts';
 import { digestCombination, findReplayCombination } from './replays.ts';
 import {
   findTracked,

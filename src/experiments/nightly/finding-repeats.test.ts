@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { TrialFault } from '../hunt/schedules.ts';
-import type { LoggedRun } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
 import { ReproductionPlanner } from './finding-repeats.ts';
 

@@ -10,7 +10,8 @@ import {
   toSchedule,
 } from '../../harness/faults/schedule-file.ts';
 import type { Combination } from './combinations.ts';
-import { isViolationOrCrashExit, type LoggedRun, type ReplayContent } from './log.ts';
+import { isViolationOrCrashExit } from './log.ts';
+import type { LoggedRun, ReplayContent } from './log-line.ts';
 import {
   chooseBestReproduction,
   chooseNextReproduction,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { buildCrashSignature, nameViolation } from '../outcome/failure-name.ts';
 import { groupRunsByFinding } from './findings.ts';
-import type { LoggedRun } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 
 function violation(workload: string, kind: AnomalyKind, cell: string = workload): LoggedRun {
   const finding = nameViolation({ target: 'store', workload, kind });

@@ -1,5 +1,5 @@
 import { CAUSES_BY_SYMPTOM, mayStandFor } from '../outcome/recurrence.ts';
-import type { LoggedRun } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 
 /** Runs that failed in the same way: one target, workload and kind of anomaly, or one fatal line. */
 export interface FailedRunGroup {

@@ -9,7 +9,8 @@ import {
 } from '../../report/html/result-grid.ts';
 import { HUNT_PAGE_FILE } from '../hunt/stored.ts';
 import { PAGE_FILE } from './find-nightly-runs.ts';
-import type { LoggedRun, NightlyLog } from './log.ts';
+import type { NightlyLog } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 import { decideNightlyOutcome } from './outcome.ts';
 import type { NightlyResult } from './result.ts';
 

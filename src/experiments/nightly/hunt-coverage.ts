@@ -6,7 +6,7 @@ import { plural } from '../../lib/text.ts';
 import type { TrialCounts } from '../hunt/result.ts';
 import { describeTrialCounts } from '../hunt/text.ts';
 import { findTurnRecord } from './hunt-slices.ts';
-import type { HuntSubjects, LoggedRun } from './log.ts';
+import type { HuntSubjects, LoggedRun } from './log-line.ts';
 
 const TOPICS = { scenarios: 'scenario', faults: 'fault', workloads: 'workload' } as const;
 

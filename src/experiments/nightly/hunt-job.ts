@@ -12,7 +12,7 @@ import { describeTrialLine } from '../hunt/terminal.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
 import type { Combination } from './combinations.ts';
 import type { HuntSlice, JobResult, NightlyRunJob } from './job.ts';
-import type { HuntSubjects, ReplayContent } from './log.ts';
+import type { HuntSubjects, ReplayContent } from './log-line.ts';
 import type { RunLogFields } from './run-facts.ts';
 
 /** Returns the options of `gong hunt` for a combination. Its trials choose their own duration. */

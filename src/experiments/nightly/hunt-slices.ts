@@ -2,7 +2,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { TURN_RECORD_SCHEMA } from '../hunt/turn-record-schema.ts';
 import { mergeTurnRecords, type TurnRecord } from '../hunt/turn-record.ts';
 import type { Combination } from './combinations.ts';
-import type { LoggedRun } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 
 /** The least share of the budget for hunts. */
 const HUNT_BUDGET_SHARE = 0.5;

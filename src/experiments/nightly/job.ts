@@ -1,6 +1,6 @@
 import type { TrialSourceOptions } from '../hunt/trial-source.ts';
 import type { CombinationOptions } from './combinations.ts';
-import type { ReplayContent } from './log.ts';
+import type { ReplayContent } from './log-line.ts';
 import type { RunIntent, RunLogFields } from './run-facts.ts';
 import type { FindingIdentity } from '../../results/finding.ts';
 

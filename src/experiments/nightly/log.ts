@@ -1,22 +1,16 @@
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
-import { z } from 'zod';
-import type { AnomalyKind } from '../../contracts/anomaly.ts';
-import type { TestedProgram } from '../../results/program.ts';
-import type { RunSites } from '../../results/storage-coverage.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
 import { defined } from '../../lib/assert.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
-import type { ReplayOutcome } from '../hunt/replay.ts';
-import type { TrialCounts } from '../hunt/result.ts';
-import type { TrialFault } from '../hunt/schedules.ts';
-import type { FaultSubset, ReproductionCounts } from '../hunt/shrink.ts';
-import type { TurnRecord } from '../hunt/turn-record.ts';
-import type { ReplayFile } from '../../plan/replay-file.ts';
-import type { Commit } from './commit.ts';
-import type { NamedFailure } from '../outcome/failure-name.ts';
-import type { Recurrence } from '../outcome/recurrence.ts';
+import {
+  type LoggedReplay,
+  type LoggedRun,
+  type NightlyLogLine,
+  type NightlyStartOrEndEntry,
+  type ShardMergeEntry,
+  parseLogLine,
+} from './log-line.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import type { FailureKind } from '../../results/finding.ts';
 
 const STORE_UNTESTED_EXIT_CODES: ReadonlySet<number | null> = new Set([
   null,
@@ -24,140 +18,6 @@ const STORE_UNTESTED_EXIT_CODES: ReadonlySet<number | null> = new Set([
   EXIT.bug,
   EXIT.infrastructure,
 ]);
-
-export type TestedProgramWithTarget = TestedProgram & { readonly target: string };
-
-export interface LoggedRun {
-  readonly type: 'run';
-  /** The directory name of the nightly run. */
-  readonly night: string;
-  readonly cell: string;
-  readonly seed: string;
-  /**
-   * `search` looks for bugs, `repeat` tries to reproduce a finding with fewer faults, `replay` repeats
-   * the finding of an earlier nightly run, and `control` is a self-test with a planted bug.
-   */
-  readonly purpose: 'search' | 'repeat' | 'replay' | 'control';
-  /** The end time, in ISO 8601 format. */
-  readonly at: string;
-  readonly seconds: number;
-  /** Null if the run reported no exit code. */
-  readonly exit: number | null;
-  /** For a repeat or a replay: the finding that it tried to reproduce. */
-  readonly finding?: string;
-  /** The most serious kind of violation that `--expect` does not cover. */
-  readonly anomaly?: AnomalyKind;
-  /** The kind of the finding: the cause of `anomaly`, if the run shows it. Older logs lack it. */
-  readonly kind?: FailureKind | undefined;
-  /** The violations that `--expect` covers. */
-  readonly excused?: readonly {
-    readonly kind: AnomalyKind;
-    readonly count: number;
-    readonly excuse?: string | undefined;
-  }[];
-  /** The name of the target that was abandoned after this run. */
-  readonly abandoned?: string;
-  readonly sentence?: string | undefined;
-  readonly diagnosis?: NamedFailure['diagnosis'];
-  readonly place?: readonly string[];
-  /** For a repeat: its faults in words. Older logs lack the next three fields. */
-  readonly attempt?: string;
-  readonly faultSubset?: FaultSubset;
-  readonly recurrence?: Recurrence;
-  /** A finding of another kind than the one that the repeat tried to reproduce. */
-  readonly otherFinding?: NamedFailure;
-  /** Whether a signal or an error ended the run while the store was not serving. */
-  readonly hasOutage?: boolean;
-  readonly plantedBug?: string;
-  readonly plantedIn?: 'client' | 'node' | 'simulator';
-  /** For a self-test: true if `--expect` excused all of its violations. */
-  readonly isMasked?: boolean;
-  /** For a self-test with a client bug: the name of the store's crash, if it crashed. */
-  readonly crash?: string;
-  readonly directory?: string;
-  readonly program?: TestedProgramWithTarget;
-  /** In the logs of 0.5.0 and earlier: the faults that the search drew. */
-  readonly schedule?: readonly TrialFault[] | undefined;
-  /** The number of injected faults of each kind. Absent in simulated runs and in older logs. */
-  readonly faults?: Readonly<Record<string, number>>;
-  /** The hashes of all cluster states that the run reached. */
-  readonly states?: readonly string[];
-  /** The storage sites and tested points of a run under the system call filter. */
-  readonly storage?: RunSites | undefined;
-  /** The time from a fault on the leader to the next election. */
-  readonly failoverNs?: number | undefined;
-  /** For a simulated run: the range of seeds to search, such as `1..10`. */
-  readonly seeds?: string;
-  /** For a simulated run: a hash of all events, which depends only on the seeds. */
-  readonly digest?: string;
-  /** For a simulated run with a finding: the command that reproduces it deterministically. */
-  readonly again?: string;
-  /** For a run with real processes: a digest of its target that is equal on all shards. */
-  readonly build?: { readonly target: string; readonly digest: string };
-  /** For a hunt. Each of its findings has a line of its own, without this field. */
-  readonly hunt?: LoggedHunt;
-  /** For a replay: its result. */
-  readonly replayed?: ReplayOutcome;
-  /** The result of `nameScope`, and the state of the user's repository. Older logs lack both. */
-  readonly scope?: string | undefined;
-  readonly commit?: Commit | undefined;
-  /** A hash that changes when the target, its program or its settings change. */
-  readonly version: string;
-}
-
-/** The names of everything that a hunt may use. */
-export type HuntSubjects = Readonly<
-  Record<'scenarios' | 'faults' | 'workloads', readonly string[]>
->;
-
-export interface LoggedHunt {
-  /** Without the passed trials that only look for races. */
-  readonly trials: TrialCounts;
-  readonly turns: TurnRecord | undefined;
-  readonly subjects: HuntSubjects;
-  /** The names of the run directories that the hunt has saved. */
-  readonly kept: readonly string[];
-}
-
-/** The contents of a replay file. */
-export interface ReplayContent extends Pick<ReplayFile, 'options' | 'terms'> {
-  readonly kind?: FailureKind | undefined;
-  readonly reproduction?: ReproductionCounts | null;
-}
-
-/** The replay of a finding. A later line for the same finding replaces it. */
-export interface LoggedReplay {
-  readonly type: 'replay';
-  readonly night: string;
-  readonly at: string;
-  readonly finding: string;
-  readonly cell: string;
-  /** The result of `digestCombination`. */
-  readonly combination: string;
-  readonly content: ReplayContent;
-}
-
-/** The start or end of a nightly run. A run without an end mark can be resumed. */
-export interface NightlyStartOrEndEntry {
-  readonly type: 'begin' | 'end';
-  readonly night: string;
-  readonly suite: string;
-  readonly shard: string;
-  readonly at: string;
-  /** For an `end` mark: the exit code. Logs of earlier versions lack it. */
-  readonly exit?: number;
-  /** For a merged nightly run: its original name on the shard's machine. */
-  readonly shardNight?: string;
-}
-
-/** Records a merge. From this line on, the shards' runs belong to the merged nightly run. */
-export interface ShardMergeEntry {
-  readonly type: 'merged';
-  readonly night: string;
-  readonly shards: readonly string[];
-}
-
-export type NightlyLogLine = LoggedRun | LoggedReplay | NightlyStartOrEndEntry | ShardMergeEntry;
 
 export function isMark(line: NightlyLogLine): line is NightlyStartOrEndEntry {
   return line.type === 'begin' || line.type === 'end';
@@ -174,11 +34,13 @@ export class NightlyLog {
   readonly #positions = new Map<string, number[]>();
   #isTorn: boolean;
 
+  /** @throws UserError (`usage`, GONG-E368) for a malformed line */
   constructor(path: string) {
     this.#path = path;
-    const text = existsSync(path) ? readFileSync(path, 'utf8') : '';
-    this.#isTorn = text !== '' && !text.endsWith('\n');
-    for (const line of text.split('\n').flatMap(parseLogLine)) this.#remember(line);
+    const texts = readTextLines(path);
+    this.#isTorn = (texts.at(-1) ?? '') !== '';
+    for (const [i, text] of texts.entries())
+      for (const line of toLogLines(text, path, i + 1)) this.#remember(line);
     for (const line of this.#lines) if (line.type === 'merged') this.#applyShardMerge(line);
   }
 
@@ -194,13 +56,15 @@ export class NightlyLog {
     return this.#lines.filter((line) => line.type === 'replay');
   }
 
-  /** Appends other machines' logs, without duplicates. @throws UserError GONG-E041 */
+  /** Appends other machines' logs, without duplicates. @throws UserError GONG-E041, GONG-E368 */
   importLogs(others: readonly string[]): void {
     const known = new Set(readTextLines(this.#path));
-    for (const line of others.flatMap(readTextLines)) {
-      if (known.has(line)) continue;
-      known.add(line);
-      for (const read of parseLogLine(line)) this.add(read);
+    for (const other of others) {
+      for (const [i, text] of readTextLines(other).entries()) {
+        if (known.has(text)) continue;
+        known.add(text);
+        for (const line of toLogLines(text, other, i + 1)) this.add(line);
+      }
     }
   }
 
@@ -236,32 +100,22 @@ export class NightlyLog {
   }
 }
 
-/** Returns the lines of a log as written, without applying merges. A missing log has no lines. */
+/**
+ * Returns the lines of a log as written, without applying merges. A missing log has no lines.
+ *
+ * @throws UserError (`usage`, GONG-E368) for a malformed line
+ */
 export function readLogLines(path: string): readonly NightlyLogLine[] {
-  return readTextLines(path).flatMap(parseLogLine);
+  return readTextLines(path).flatMap((text, i) => toLogLines(text, path, i + 1));
+}
+
+function toLogLines(text: string, path: string, lineNumber: number): readonly NightlyLogLine[] {
+  const line = parseLogLine(text, path, lineNumber);
+  return line === undefined ? [] : [line];
 }
 
 function readTextLines(path: string): readonly string[] {
-  return existsSync(path) ? readFileSync(path, 'utf8').split('\n').filter(Boolean) : [];
-}
-
-/** Checks only the fields that every line of every released version has. */
-const LOG_LINE_SCHEMA = z.discriminatedUnion('type', [
-  z.object({ type: z.enum(['run', 'begin', 'end', 'merged']), night: z.string() }),
-  z.object({
-    type: z.literal('replay'),
-    night: z.string(),
-    content: z.object({ options: z.object({}) }),
-  }),
-]);
-
-function parseLogLine(line: string): readonly NightlyLogLine[] {
-  try {
-    const parsed: unknown = JSON.parse(line);
-    return LOG_LINE_SCHEMA.safeParse(parsed).success ? [parsed as NightlyLogLine] : [];
-  } catch {
-    return [];
-  }
+  return existsSync(path) ? readFileSync(path, 'utf8').split('\n') : [];
 }
 
 /** Returns true if a run got far enough to test the store. `exit` is null if the run was killed. */

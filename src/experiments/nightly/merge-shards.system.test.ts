@@ -11,7 +11,8 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { NightlyLog, type LoggedRun } from './log.ts';
+import { NightlyLog } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { mergeShards } from './merge-shards.ts';
 import type { MergeableNightlyResult } from './result.ts';

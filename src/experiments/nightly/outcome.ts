@@ -1,7 +1,7 @@
 import { decideHuntOutcome } from '../hunt/result.ts';
 import { sumTrials } from './hunt-coverage.ts';
 import { listDecidingRuns } from './findings.ts';
-import type { LoggedRun } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import {
   type RunOutcome,

@@ -4,14 +4,8 @@ import { z } from 'zod';
 import { unreadableResultError } from '../../results/stored-result.ts';
 import { errorMessage } from '../../lib/text.ts';
 import type { UserError } from '../../lib/user-error.ts';
-import {
-  didRunTestStore,
-  isMark,
-  isViolationOrCrashExit,
-  type LoggedRun,
-  type NightlyStartOrEndEntry,
-  readLogLines,
-} from './log.ts';
+import { didRunTestStore, isMark, isViolationOrCrashExit, readLogLines } from './log.ts';
+import type { LoggedRun, NightlyStartOrEndEntry } from './log-line.ts';
 import { EXIT, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import {

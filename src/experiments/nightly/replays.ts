@@ -5,7 +5,7 @@ import { writeJson } from '../../results/atomic-file.ts';
 import { countPassesToConfirm, MEASUREMENT_RUNS } from '../hunt/reproduce.ts';
 import type { Combination } from './combinations.ts';
 import type { NightlyRunJob } from './job.ts';
-import type { LoggedRun } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 import type { TrackedFinding } from './tracked-findings.ts';
 import type { Shard } from '../../lib/shard.ts';
 

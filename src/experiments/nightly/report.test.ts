@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { LoggedRun } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 import { validateJunit } from '../../report/testing/junit-schemas.ts';
 import { STRING_NEEDING_ESCAPES } from '../../report/testing/sample-run.ts';
 import { EXIT } from '../../lib/exit-codes.ts';

@@ -7,13 +7,8 @@ import type {
 } from './finding-states.ts';
 import { type HuntCoverage, listHuntCoverage } from './hunt-coverage.ts';
 import { chooseDiagnosis, groupRunsByFinding } from './findings.ts';
-import {
-  isViolationOrCrashExit,
-  type NightlyLog,
-  type NightlyStartOrEndEntry,
-  type LoggedRun,
-  type TestedProgramWithTarget,
-} from './log.ts';
+import { isViolationOrCrashExit, type NightlyLog } from './log.ts';
+import type { NightlyStartOrEndEntry, LoggedRun, TestedProgramWithTarget } from './log-line.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import {
   type FailureReason,

@@ -1,5 +1,6 @@
 import type { Combination } from './combinations.ts';
-import { didRunTestStore, type LoggedRun } from './log.ts';
+import { didRunTestStore } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 import { EXIT, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
 import type { LoadedRunDirectory } from '../../report/index.ts';
 import { type ClusterEvent, readClusterLog } from '../../results/cluster-log.ts';

@@ -3,7 +3,8 @@ import {
   hasDetectionRateDropped,
   explainLowDetection,
 } from './detection-rate.ts';
-import { didRunTestStore, type LoggedRun } from './log.ts';
+import { didRunTestStore } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { SuiteConfig } from './config/config.ts';
 import type { Combination } from './combinations.ts';
-import type { LoggedRun } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
 import { FLAWED_TARGET_PATH, ScratchProject } from '../../dev/testing/scratch-project.ts';

@@ -1,7 +1,7 @@
 import type { Workload } from '../../contracts/workload.ts';
 import { listDrawableFaults, type DrawableFault } from '../../plan/faults/drawable-faults.ts';
 import { type Combination, isReferenceTarget, type CombinationOptions } from './combinations.ts';
-import type { LoggedRun } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 import { selfTestSeedRange } from './simulated.ts';
 import {
   CLIENT_BUGS,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Combination } from './combinations.ts';
-import type { LoggedRun } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 import { seedRanges } from './simulated.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import type { SearchJson } from '../../sim/search/text.ts';

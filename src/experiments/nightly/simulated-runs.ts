@@ -1,5 +1,5 @@
 import type { Combination, CombinationOptions } from './combinations.ts';
-import type { LoggedRun } from './log.ts';
+import type { LoggedRun } from './log-line.ts';
 import { seedRanges } from './simulated.ts';
 import type { SearchJson } from '../../sim/search/text.ts';
 import { type ChildRunResult, describeFirstError } from '../run/child-run.ts';

@@ -5,7 +5,8 @@ import type { ReproductionCounts } from '../hunt/shrink.ts';
 import { isSameFinding } from '../outcome/recurrence.ts';
 import type { Commit } from './commit.ts';
 import { listDecidingRuns } from './findings.ts';
-import type { LoggedReplay, LoggedRun, NightlyLog } from './log.ts';
+import type { NightlyLog } from './log.ts';
+import type { LoggedReplay, LoggedRun } from './log-line.ts';
 import type { FindingIdentity } from '../../results/finding.ts';
 
 /** A replay that has never failed is given up after this many passes. */

@@ -10,7 +10,8 @@ import { EMPTY_COUNTS, makeMeasurement } from '../../bench/load/testing/figures.
 import { sampleBench } from '../../bench/testing/sample-bench.ts';
 import type { HuntResult } from '../../hunt/result.ts';
 import { createHuntDirectory, saveHunt } from '../../hunt/save.ts';
-import { type LoggedRun, NightlyLog } from '../../nightly/log.ts';
+import { NightlyLog } from '../../nightly/log.ts';
+import type { LoggedRun } from '../../nightly/log-line.ts';
 import { summarizeNightlyRun } from '../../nightly/result.ts';
 import { saveNightlyReports } from '../../nightly/save.ts';
 import { type StoredStaleReport, toMeasuredHistory } from '../../stale/stored.ts';
