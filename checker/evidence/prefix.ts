@@ -37,6 +37,7 @@ function takeLeadingRows(
     output: leading.output.slice(),
     applied: leading.applied.slice(),
     servedBy: leading.servedBy.slice(),
+    isRedirected: leading.isRedirected.slice(),
   };
   const returns = table.return.slice(0, size);
   for (const row of pending) {

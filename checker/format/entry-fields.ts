@@ -15,7 +15,7 @@ export type EventMetadata = Omit<
 >;
 
 export function extractMetadata(fields: JsonObject, type: EventType): EventMetadata {
-  const { servedBy, applied, error } = fields;
+  const { servedBy, isRedirected, applied, error } = fields;
   const numbers = NUMERIC_FIELDS.flatMap((name) => {
     const number = Number(fields[name] ?? Number.NaN);
     return Number.isFinite(number) ? [[name, number] as const] : [];
@@ -25,6 +25,7 @@ export function extractMetadata(fields: JsonObject, type: EventType): EventMetad
     ...extractNodeField(fields),
     ...Object.fromEntries(numbers),
     ...(typeof servedBy === 'string' ? { servedBy } : {}),
+    ...(type === 'ok' && isRedirected === true ? { isRedirected } : {}),
     ...(type === 'ok' && typeof applied === 'boolean' ? { applied } : {}),
     ...(hasError ? { error: typeof error === 'string' ? error : canonicalJson(error) } : {}),
   };

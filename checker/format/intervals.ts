@@ -88,6 +88,7 @@ export class TimedOperationStore {
   readonly #output = new IntegerColumn(NULL_VALUE_ID);
   readonly #node = new IntegerColumn(NULL_VALUE_ID);
   readonly #servedBy = new IntegerColumn(NULL_VALUE_ID);
+  readonly #isRedirected = new IntegerColumn(0);
   readonly #error = new IntegerColumn(NULL_VALUE_ID);
   /** The ids of arrays with the fields in `NUMERIC_FIELDS`. */
   readonly #numbers = new IntegerColumn(NULL_VALUE_ID);
@@ -128,6 +129,7 @@ export class TimedOperationStore {
     const { applied, error } = more;
     this.#applied.set(row, applied === undefined ? APPLIED_UNSET : applied ? APPLIED : NOT_APPLIED);
     this.#error.set(row, values.id(error ?? null));
+    this.#isRedirected.set(row, Number(more.isRedirected === true));
     if (NUMERIC_FIELDS.some((name) => more[name] !== undefined)) {
       this.#numbers.set(row, values.id(NUMERIC_FIELDS.map((name) => more[name] ?? null)));
     }
@@ -233,6 +235,7 @@ export class TimedOperationStore {
         columns.return[at] = position;
         columns.returnTime[at] = timeOf(event);
         columns.servedBy[at] = numberOf(nodes, this.#servedBy.get(row));
+        columns.isRedirected[at] = this.#isRedirected.get(row);
       } else if (outcome === FAIL) {
         columns.return[resultRows[row] as number] = FAILED_OPERATION_MARK;
       }
@@ -255,6 +258,7 @@ export class TimedOperationStore {
     return {
       ...(applied === APPLIED_UNSET ? {} : { applied: applied === APPLIED }),
       ...(typeof servedBy === 'string' ? { servedBy } : {}),
+      ...(this.#isRedirected.get(row) === 1 ? { isRedirected: true } : {}),
       ...(typeof error === 'string' ? { error } : {}),
       ...Object.fromEntries(
         NUMERIC_FIELDS.flatMap((name, i) => {

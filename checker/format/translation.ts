@@ -295,6 +295,8 @@ export class EntryNameTranslator {
     const { output } = fields;
     // Values such as `no` and 0 also mean false.
     if (applied !== undefined) fields['applied'] = parseBoolean(applied) ?? applied;
+    const { isRedirected } = fields;
+    if (isRedirected !== undefined) fields['isRedirected'] = parseBoolean(isRedirected) ?? null;
     if (typeof output === 'string' && fields['f'] === 'cas') {
       fields['output'] = parseBoolean(output) ?? output;
     }

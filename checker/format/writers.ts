@@ -30,7 +30,7 @@ export const WRITERS: ReadonlyMap<WritableFormat, () => HistoryWriter> = new Map
 >([
   ['jsonl', () => ({ head: '', write: writeJsonlLine, losses: [] })],
   ['edn', () => ({ head: `${NIL_IS_ABSENT_COMMENT}\n`, write: writeEdnLine, losses: [] })],
-  ['csv', () => ({ head: `${CSV_COLUMN_NAMES.join(',')}\n`, write: formatCsvRow, losses: [] })],
+  ['csv', () => new CsvWriter()],
   ['txt', () => new TxtWriter()],
 ]);
 
@@ -49,6 +49,21 @@ const CSV_COLUMN_NAMES = [
   'term',
   'appliedIndex',
 ] as const satisfies readonly (keyof HistoryEvent)[];
+
+class CsvWriter implements HistoryWriter {
+  readonly head = `${CSV_COLUMN_NAMES.join(',')}\n`;
+  #redirects = 0;
+
+  get losses(): readonly string[] {
+    if (this.#redirects === 0) return [];
+    return [`redirects are not written (${this.#redirects}), so those operations look forwarded`];
+  }
+
+  write(event: HistoryEvent): string {
+    if (event.isRedirected === true) this.#redirects++;
+    return formatCsvRow(event);
+  }
+}
 
 function formatCsvRow(event: HistoryEvent): string {
   const fields = CSV_COLUMN_NAMES.map((column) => {

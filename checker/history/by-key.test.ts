@@ -67,7 +67,7 @@ test('groupByKey keeps shared columns in shared memory', () => {
   for (const isShared of [false, true]) {
     const { columns } = groupByKey(scan({ keys: 3, isShared }));
     const arrays = Object.values(columns).filter((column) => ArrayBuffer.isView(column));
-    expect(arrays).toHaveLength(12);
+    expect(arrays).toHaveLength(13);
     for (const { buffer } of arrays) expect(buffer instanceof SharedArrayBuffer).toBe(isShared);
   }
 });

@@ -51,6 +51,7 @@ export function permuteRows(columns: Columns, targets: Int32Array): Columns {
     key: permuteInt32Column(columns.key, targets),
     node: permuteInt32Column(columns.node, targets),
     servedBy: permuteInt32Column(columns.servedBy, targets),
+    isRedirected: permuteUint8Column(columns.isRedirected, targets),
   };
 }
 
@@ -94,6 +95,7 @@ export function sliceColumns(columns: Columns, begin: number, end: number): Colu
     key: columns.key.subarray(begin, end),
     node: columns.node.subarray(begin, end),
     servedBy: columns.servedBy.subarray(begin, end),
+    isRedirected: columns.isRedirected.subarray(begin, end),
   };
 }
 
@@ -112,6 +114,7 @@ export function copyRows(from: Columns, begin: number, to: Columns): void {
     to.key[row] = from.key[at] as number;
     to.node[row] = from.node[at] as number;
     to.servedBy[row] = from.servedBy[at] as number;
+    to.isRedirected[row] = from.isRedirected[at] as number;
   }
 }
 

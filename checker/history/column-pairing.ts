@@ -159,6 +159,7 @@ export class ColumnPairing {
     applied: number,
     servedBy: number,
     time: number,
+    isRedirected = false,
   ): PairingResult {
     const result = this.#checkCompletionMatch(process, f, key);
     if (result !== ACCEPTED) return result;
@@ -171,6 +172,7 @@ export class ColumnPairing {
     rows.return[row] = this.#position++;
     rows.returnTime[row] = time;
     rows.servedBy[row] = servedBy;
+    if (isRedirected) rows.isRedirected[row] = 1;
     this.#setProcessState(process, PROCESS_STATE_IDLE);
     return ACCEPTED;
   }
@@ -253,7 +255,16 @@ export class ColumnPairing {
         );
       case 'ok': {
         const output = this.values.id(event.value);
-        return this.ok(process, f, key, output, applied, node(event.servedBy), time);
+        return this.ok(
+          process,
+          f,
+          key,
+          output,
+          applied,
+          node(event.servedBy),
+          time,
+          event.isRedirected,
+        );
       }
       case 'fail':
         return this.fail(process, f, key, this.#internTxnSteps(event));

@@ -39,6 +39,7 @@ export function separateFailedOps(columns: Columns): Columns {
   const { input, output, invoke, node, servedBy, process, invokeTime, returnTime } = columns;
   partitionUint16Column(f, split);
   partitionUint8Column(columns.applied, split);
+  partitionUint8Column(columns.isRedirected, split);
   for (const column of [input, output, invoke, returns, key, node, servedBy])
     partitionInt32Column(column, split);
   for (const column of [process, invokeTime, returnTime]) partitionFloat64Column(column, split);

@@ -45,6 +45,8 @@ export interface HistoryEvent {
   readonly error?: string;
   /** The node that served the response, if known. It may differ from `node`. */
   readonly servedBy?: string;
+  /** True on an `ok` if the client had to send the request to another node than `node`. */
+  readonly isRedirected?: boolean;
   readonly term?: number;
   readonly appliedIndex?: number;
 }
@@ -76,4 +78,6 @@ export interface Operation {
   readonly returnTime: number;
   readonly node: string | undefined;
   readonly servedBy: string | undefined;
+  /** True if the client had to send the request to another node than `node`. */
+  readonly isRedirected?: boolean;
 }

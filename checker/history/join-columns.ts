@@ -90,6 +90,7 @@ function concatenateLogs(
       joined.key[row] = nameOf(common.keys, columns.keys, columns.key[i] as number);
       joined.node[row] = nameOf(common.nodes, columns.nodes, columns.node[i] as number);
       joined.servedBy[row] = nameOf(common.nodes, columns.nodes, columns.servedBy[i] as number);
+      joined.isRedirected[row] = columns.isRedirected[i] as number;
     }
     before = from + events;
   }

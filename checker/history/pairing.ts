@@ -200,5 +200,6 @@ function buildOperation(process: number, invoke: HistoryEvent, ok?: HistoryEvent
     returnTime: ok?.time ?? Infinity,
     node: invoke.node,
     servedBy: ok?.servedBy,
+    ...(ok?.isRedirected === true && { isRedirected: true }),
   };
 }

@@ -39,6 +39,8 @@ export interface Columns {
   readonly nodes: readonly string[];
   readonly node: Int32Array;
   readonly servedBy: Int32Array;
+  /** 1 if the client had to send the request to another node than `node`. */
+  readonly isRedirected: Uint8Array;
   readonly values: Values;
   /** The original names of processes that had to be renumbered. */
   readonly processNames?: ReadonlyMap<number, string>;
@@ -106,6 +108,7 @@ function buildColumns(operations: readonly Operation[], shared: SharedDictionari
     keys: keys.texts,
     node: Int32Array.from(operations, (each) => name(nodes, each.node)),
     servedBy: Int32Array.from(operations, (each) => name(nodes, each.servedBy)),
+    isRedirected: Uint8Array.from(operations, (each) => (each.isRedirected === true ? 1 : 0)),
     nodes: nodes.texts,
     values,
   };
@@ -314,6 +317,7 @@ export function eraseOutcome(columns: Columns, row: number): void {
   columns.output[row] = NULL_VALUE_ID;
   columns.applied[row] = 1;
   columns.servedBy[row] = NO_KEY_OR_NODE;
+  columns.isRedirected[row] = 0;
 }
 
 /** Copies the given rows, which must be ascending, into new columns. */
@@ -335,6 +339,7 @@ export function pickColumns(columns: Columns, rows: ArrayLike<number>): Columns 
     key: pickInt32Rows(columns.key, its),
     node: pickInt32Rows(columns.node, its),
     servedBy: pickInt32Rows(columns.servedBy, its),
+    isRedirected: pickUint8Rows(columns.isRedirected, its),
   };
 }
 
@@ -393,6 +398,7 @@ export class Cursor implements Operation {
       returnTime: this.returnTime,
       node: this.node,
       servedBy: this.servedBy,
+      ...(this.#columns.isRedirected[this.#row] === 1 && { isRedirected: true }),
     };
   }
 
@@ -563,5 +569,6 @@ export function allocateColumns(size: number, isShared: boolean): ColumnArrays {
     key: integers(),
     node: integers(),
     servedBy: integers(),
+    isRedirected: new Uint8Array(allocateBuffer(size, isShared)),
   };
 }

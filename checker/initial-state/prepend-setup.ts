@@ -93,5 +93,6 @@ export function beginParts(
   fillColumn('key', (_, part) => columns.key[starts[part] as number] ?? NO_KEY_OR_NODE);
   fillColumn('node', () => NO_KEY_OR_NODE);
   fillColumn('servedBy', () => NO_KEY_OR_NODE);
+  fillColumn('isRedirected', () => 0);
   return { columns: combined, starts: newStarts };
 }

@@ -20,7 +20,10 @@ export type Completion =
       readonly type: 'ok';
       readonly value: Json;
       readonly applied?: boolean;
-      /** True if the client itself went to `servedBy`, so that the request crossed no link. */
+      /**
+       * True if the client itself went to `servedBy`. The request then crossed no link, and says
+       * nothing about the data of the first node.
+       */
       readonly isRedirected?: boolean;
     } & ServedByMetadata)
   /** The operation certainly did not happen: it was never sent, or the response says so. */

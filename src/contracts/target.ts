@@ -930,6 +930,12 @@ export interface ClientDefinition {
 
 /** The outcome of an operation, as returned by the client of a target file. */
 export type Answer =
-  | ({ readonly type: 'ok'; readonly value?: Json; readonly applied?: boolean } & ServedByMetadata)
+  | ({
+      readonly type: 'ok';
+      readonly value?: Json;
+      readonly applied?: boolean;
+      /** True if the client had to send the request to another node. `HttpClient` reports this itself. */
+      readonly isRedirected?: boolean;
+    } & ServedByMetadata)
   | ({ readonly type: 'fail'; readonly error: string } & ServedByMetadata)
   | ({ readonly type: 'info'; readonly error: string } & ServedByMetadata);

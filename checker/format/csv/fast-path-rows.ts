@@ -120,6 +120,7 @@ export class FastPathRowParser {
     const next = this.#cells.locateCells(bytes, start);
     if (next === NEEDS_GENERAL_PARSER || !this.#isCellEmpty(this.#columns.applied))
       return NEEDS_GENERAL_PARSER;
+    if (!this.#isCellEmpty(this.#columns.isRedirected)) return NEEDS_GENERAL_PARSER;
     if (this.#side.hasFirstValue(bytes)) return NEEDS_GENERAL_PARSER;
     const f = this.#functions[this.#lookUpCell(this.#f, this.#columns.f, bytes)];
     const recorded = this.#lookUpCell(this.#type, this.#columns.type, bytes);
@@ -389,6 +390,7 @@ function findColumnIndexes(columns: TableLayout['columns']) {
     absent: at('absent'),
     node: at('node'),
     servedBy: at('servedBy'),
+    isRedirected: at('isRedirected'),
   };
 }
 

@@ -27,6 +27,7 @@ export type FieldName =
   | 'error'
   | 'node'
   | 'servedBy'
+  | 'isRedirected'
   | 'intended'
   | 'term'
   | 'appliedIndex';
@@ -66,6 +67,7 @@ export const FIELD_ALIASES: Readonly<Record<FieldName, string>> = {
   error: 'err errormessage exception',
   node: 'host server replica endpoint',
   servedBy: '',
+  isRedirected: '',
   intended: '',
   term: '',
   appliedIndex: '',

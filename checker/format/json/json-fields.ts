@@ -19,6 +19,7 @@ export const FIELD_ERROR: number = 0x400 | (7 << NAME_LENGTH_SHIFT);
 export const FIELD_SERVED_BY: number = 0x800 | (10 << NAME_LENGTH_SHIFT);
 export const FIELD_TERM: number = 0x1000 | (6 << NAME_LENGTH_SHIFT);
 const FIELD_APPLIED_INDEX = 0x2000 | (14 << NAME_LENGTH_SHIFT);
+export const FIELD_IS_REDIRECTED: number = 0x4000 | (14 << NAME_LENGTH_SHIFT);
 
 export const FIELD_CODE_BY_NAME: ReadonlyMap<string, number> = new Map([
   ['index', INDEX_FIELD_CODE],
@@ -35,6 +36,7 @@ export const FIELD_CODE_BY_NAME: ReadonlyMap<string, number> = new Map([
   ['servedBy', FIELD_SERVED_BY],
   ['term', FIELD_TERM],
   ['appliedIndex', FIELD_APPLIED_INDEX],
+  ['isRedirected', FIELD_IS_REDIRECTED],
 ]);
 
 /** The names of the event types, by the following numbers. */
@@ -85,6 +87,10 @@ export function fieldCodeAt(bytes: Uint8Array, at: number): number {
       return readInt32(bytes, at + 5) === 0x79426465 && bytes[at + 9] === ASCII_DOUBLE_QUOTE
         ? FIELD_SERVED_BY
         : NEEDS_GENERAL_PARSER;
+    case 0x65527369: // isRe|dire|cted|"
+      if (readInt32(bytes, at + 5) !== 0x65726964 || readInt32(bytes, at + 9) !== 0x64657463)
+        return NEEDS_GENERAL_PARSER;
+      return bytes[at + 13] === ASCII_DOUBLE_QUOTE ? FIELD_IS_REDIRECTED : NEEDS_GENERAL_PARSER;
     case 0x6d726574: // term|"
       return bytes[at + 5] === ASCII_DOUBLE_QUOTE ? FIELD_TERM : NEEDS_GENERAL_PARSER;
     default:

@@ -12,6 +12,7 @@ import {
 } from './json-bytes.ts';
 import {
   FIELD_APPLIED,
+  FIELD_IS_REDIRECTED,
   FIELD_ERROR,
   FIELD_FUNCTION,
   EVENT_TYPE_FAIL,
@@ -117,6 +118,7 @@ export class LineScanner {
   node = 0;
   nodeEnd = 0;
   applied = 1;
+  isRedirected = false;
   readonly #collections: JsonValueScanner;
   /** Whether a skipped value may contradict the type `ok`. */
   #mayDenySuccess = false;
@@ -161,6 +163,7 @@ export class LineScanner {
     this.isKeyAmbiguous = false;
     this.node = 0;
     this.applied = 1;
+    this.isRedirected = false;
     this.f = NO_VALUE;
     this.key = NO_VALUE;
     this.value = NO_VALUE;
@@ -412,6 +415,10 @@ export class LineScanner {
         if (kind === JSON_TYPE_BOOLEAN) this.applied = byte === ASCII_LOWERCASE_T ? 1 : 0;
         else if (isNativeFormat || kind !== JSON_TYPE_NULL) return NEEDS_GENERAL_PARSER;
         break;
+      case FIELD_IS_REDIRECTED:
+        if (kind === JSON_TYPE_BOOLEAN) this.isRedirected = byte === ASCII_LOWERCASE_T;
+        else if (isNativeFormat || kind !== JSON_TYPE_NULL) return NEEDS_GENERAL_PARSER;
+        break;
       case FIELD_ERROR:
         if (kind !== JSON_TYPE_STRING) return NEEDS_GENERAL_PARSER;
         break;
@@ -472,7 +479,7 @@ export function addScannedEvent(
   }
   if (type === EVENT_TYPE_OK) {
     const by = servedBy === NULL_VALUE_ID ? NO_KEY_OR_NODE : pairing.internNodeName(servedBy);
-    return pairing.ok(process, f, key, value, line.applied, by, time);
+    return pairing.ok(process, f, key, value, line.applied, by, time, line.isRedirected);
   }
   return type === EVENT_TYPE_FAIL
     ? pairing.fail(process, f, key, value)

@@ -136,10 +136,10 @@ export async function readJsonl(
 /** Serializes an event as one line of Gong's JSON lines format, including the newline. */
 export function writeJsonlLine(event: HistoryEvent): string {
   const { index, time, type, process, f, key, value, node } = event;
-  const { intended, applied, error, servedBy, term, appliedIndex } = event;
+  const { intended, applied, error, servedBy, isRedirected, term, appliedIndex } = event;
   // JSON.stringify omits undefined fields.
   const ordered = { index, time, type, process, f, key, value, node, intended };
-  return `${JSON.stringify({ ...ordered, applied, error, servedBy, term, appliedIndex })}\n`;
+  return `${JSON.stringify({ ...ordered, applied, error, servedBy, isRedirected, term, appliedIndex })}\n`;
 }
 
 /**
@@ -206,7 +206,8 @@ function findInexactNumber(text: string, event: object): string | undefined {
 /** Validates an event's fields and drops unknown ones. Returns the event or an error message. */
 export function toEvent(fields: Readonly<Record<string, Json | undefined>>): HistoryEvent | string {
   const { index, time, type, process, f, key, value, node } = fields as RawEventFields;
-  const { intended, applied, error, servedBy, term, appliedIndex } = fields as RawEventFields;
+  const { intended, applied, error, servedBy, isRedirected, term, appliedIndex } =
+    fields as RawEventFields;
   const wrong = (field: string, expected: string): string =>
     `"${field}" is ${formatValue(fields[field])}, ${expected}`;
   if (!isInteger(index) || index < 0) return wrong('index', 'expected a non-negative integer');
@@ -225,6 +226,8 @@ export function toEvent(fields: Readonly<Record<string, Json | undefined>>): His
   if (!isUndefinedOrOfType(error, 'string')) return wrong('error', 'expected a string if present');
   if (!isUndefinedOrOfType(servedBy, 'string'))
     return wrong('servedBy', 'expected a string if present');
+  if (!isUndefinedOrOfType(isRedirected, 'boolean'))
+    return wrong('isRedirected', 'expected true or false if present');
   if (!isUndefinedOrOfType(term, 'number')) return wrong('term', 'expected a number if present');
   if (!isUndefinedOrOfType(appliedIndex, 'number'))
     return wrong('appliedIndex', 'expected a number if present');
@@ -237,6 +240,7 @@ export function toEvent(fields: Readonly<Record<string, Json | undefined>>): His
   if (applied !== undefined) event.applied = applied;
   if (error !== undefined) event.error = error;
   if (servedBy !== undefined) event.servedBy = servedBy;
+  if (isRedirected !== undefined) event.isRedirected = isRedirected;
   if (term !== undefined) event.term = term;
   if (appliedIndex !== undefined) event.appliedIndex = appliedIndex;
   return event;

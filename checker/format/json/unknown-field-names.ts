@@ -5,7 +5,7 @@ import { parseJson } from './json-value.ts';
 
 /** The limit on unknown names. Together with Gong's fields, their bits fit in 30 bits. */
 const UNKNOWN_FIELD_NAMES_MAX = 16;
-const NATIVE_FIELD_COUNT = 14;
+const NATIVE_FIELD_COUNT = 15;
 
 /** Numbers the unknown field names of a file by their bytes. */
 export class UnknownFieldNames {

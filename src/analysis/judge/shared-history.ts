@@ -36,6 +36,7 @@ function moveColumnsToSharedMemory(columns: Columns): Columns {
     key: toSharedColumn(columns.key, Int32Array),
     node: toSharedColumn(columns.node, Int32Array),
     servedBy: toSharedColumn(columns.servedBy, Int32Array),
+    isRedirected: toSharedColumn(columns.isRedirected, Uint8Array),
     ...(refused && { refused: moveColumnsToSharedMemory(refused) }),
     ...(further && {
       furtherProcesses: { from: further.from, of: toSharedColumn(further.of, Float64Array) },

@@ -39,6 +39,7 @@ const MAPPABLE_FIELD_NAMES = [
   'error',
   'node',
   'servedBy',
+  'isRedirected',
 ];
 const EXAMPLE_MAPPING_JSON =
   '{"fields": {"process": "client", "f": "op"}, "functions": {"SET": "put"}}';

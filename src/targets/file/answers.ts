@@ -38,19 +38,20 @@ export function validateAnswer(
   bad: (why: string) => Error,
 ): Completion {
   if (!isRecord(response)) throw bad('must be an object with a type');
-  const served = parseRespondingNode(response);
-  const { type, error } = response;
+  const responder = parseRespondingNode(response);
+  const { type, error, isRedirected } = response;
   if (type === 'fail' || type === 'info') {
-    return { type, ...toStoreError(formatError(error)), ...served };
+    return { type, ...toStoreError(formatError(error)), ...responder };
   }
   if (type !== 'ok') throw bad("must have the type 'ok', 'fail' or 'info'");
+  const served = { ...responder, ...(isRedirected === true && { isRedirected }) };
   if (isModulePath(model))
     return { ...readCustomResult(invocation, response, resultFunctions, bad), ...served };
   const value = validateResultValue(invocation, response['value'], written, bad);
   // The transaction's condition did not hold.
   if (invocation.f === 'txn' && response['applied'] === false) {
     return isMultiKeyTransaction(invocation)
-      ? { type: 'fail', error: 'not applied', ...served }
+      ? { type: 'fail', error: 'not applied', ...responder }
       : { type, value, applied: false, ...served };
   }
   const problem = isMultiKeyTransaction(invocation)

@@ -328,3 +328,8 @@ test.each(['acquire', 'renew', 'release'])(
     expect(await refusing({ f, key: 'k', value: null })).toMatchObject({ applied: false });
   },
 );
+
+test('a target file can report that its client was redirected', async () => {
+  const answer = { type: 'ok', value: null, servedBy: 'n2', isRedirected: true } as const;
+  expect(await invokeWithResult(answer)({ f: 'read', key: 'k', value: null })).toEqual(answer);
+});

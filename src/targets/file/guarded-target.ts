@@ -1,3 +1,4 @@
+import type { Client } from '../../contracts/client.ts';
 import type { AdminOutcome, Cluster, MembershipConfig } from '../../contracts/cluster.ts';
 import type {
   AdminDefinition,
@@ -14,6 +15,7 @@ import { UserError } from '../../lib/user-error.ts';
 import type { UnparsedSettingValues } from '../define-settings.ts';
 import { revealUrl } from '../endpoints/url.ts';
 import { NeverSentError } from '../http/http-client.ts';
+import { invokeNotingRedirect } from '../http/redirected-operation.ts';
 import { redirectTargets } from '../http/request-context.ts';
 import { isRecord, parseMembers } from '../responses.ts';
 import {
@@ -105,12 +107,13 @@ export function wrapWithContractChecks(
         ...options,
         written: written.of(options.model),
       });
-      if (nodeUrls === undefined && diverted === undefined) return client;
+      const invoke: Client['invoke'] = (...args) =>
+        invokeNotingRedirect(() => client.invoke(...args), runCluster);
       return {
         invoke: (...args) =>
           nodeUrls === undefined
-            ? client.invoke(...args)
-            : redirectTargets.run(nodeUrls, () => client.invoke(...args)),
+            ? invoke(...args)
+            : redirectTargets.run(nodeUrls, () => invoke(...args)),
         [Symbol.asyncDispose]: () => client[Symbol.asyncDispose]().finally(diverted?.end),
       };
     },

@@ -2,7 +2,7 @@ import type { HttpRequest } from '../../contracts/target.ts';
 import { trimTrailingSlashes } from '../../lib/endpoint.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { Connection } from './connection.ts';
-import { redirectTargets, responseListener } from './request-context.ts';
+import { lastRedirect, redirectTargets, responseListener } from './request-context.ts';
 
 export interface HttpAnswer {
   readonly status: number;
@@ -92,6 +92,8 @@ export class HttpClient implements AsyncDisposable {
       const { status, body, location, rawHeaders = [] } = result;
       const answer = { status, body, headers: parseHeaders(rawHeaders) };
       responseListener.getStore()?.(sent, status);
+      const redirect = lastRedirect.getStore();
+      if (redirect !== undefined) redirect.origin = origin === this.#origin ? undefined : origin;
       if (location === undefined || !this.#followsRedirects) return answer;
       const next = URL.canParse(location, origin + path) ? new URL(location, origin + path) : null;
       const isUnexecuted =

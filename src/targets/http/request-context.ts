@@ -12,3 +12,7 @@ export const responseListener: AsyncLocalStorage<(request: HttpRequest, status: 
  */
 export const redirectTargets: AsyncLocalStorage<ReadonlyMap<string, string>> =
   new AsyncLocalStorage();
+
+/** Holds the origin to which the last request of an operation was redirected, if it was. */
+export const lastRedirect: AsyncLocalStorage<{ origin?: string | undefined }> =
+  new AsyncLocalStorage();

@@ -127,3 +127,13 @@ test('an echo that is nested in a second body is wrong', () => {
   const body = '{"type":"echo_ok","echo":{"echo":"a"}}';
   expect(checkExchanges('echo', [[{ f: 'echo', value: 'a' }, body]])).toEqual([false, false]);
 });
+
+test('a driver can report that it redirected a read', () => {
+  const body = '{"type":"read_ok","value":3,"served_by":"n2","redirected":true}';
+  expect(exchange(READ, body).completion).toEqual({
+    type: 'ok',
+    value: 3,
+    servedBy: 'n2',
+    isRedirected: true,
+  });
+});

@@ -75,6 +75,16 @@ export function toCompletion(
   outcome: RequestOutcome,
   context: OperationContext,
 ): Completion {
+  const completion = interpretOutcome(invocation, outcome, context);
+  const isRedirected = outcome.type === 'response' && outcome.body['redirected'] === true;
+  return isRedirected && completion.type === 'ok' ? { ...completion, isRedirected } : completion;
+}
+
+function interpretOutcome(
+  invocation: Invocation,
+  outcome: RequestOutcome,
+  context: OperationContext,
+): Completion {
   if (outcome.type !== 'response')
     return { type: outcome.type === 'unsent' ? 'fail' : 'info', error: outcome.error };
   const { body, line } = outcome;

@@ -1,0 +1,19 @@
+import type { Completion } from '../../contracts/client.ts';
+import type { Cluster } from '../../contracts/cluster.ts';
+import { lastRedirect } from './request-context.ts';
+
+/**
+ * Performs an operation of a target file, whose code does not see that its `HttpClient` followed a
+ * redirect. The server is named by its address unless it is a node of the cluster.
+ */
+export async function invokeNotingRedirect(
+  invoke: () => Promise<Completion>,
+  cluster: Pick<Cluster, 'nodes' | 'url'> | undefined,
+): Promise<Completion> {
+  const redirect: { origin?: string } = {};
+  const completion = await lastRedirect.run(redirect, invoke);
+  if (redirect.origin === undefined || completion.type !== 'ok') return completion;
+  const { origin, host } = new URL(redirect.origin);
+  const node = cluster?.nodes.find((one) => URL.parse(cluster.url(one))?.origin === origin);
+  return { servedBy: node ?? host, ...completion, isRedirected: true };
+}
