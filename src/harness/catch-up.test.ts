@@ -53,7 +53,7 @@ async function run(
     };
   });
   const result = defined(results[0], 'the workload has no result');
-  const manifest = { model: 'register', config: {} } as Manifest;
+  const manifest = { model: 'register', config: {}, readsNeedLeader: false } as Manifest;
   const report = defined(await measureRunStaleness(paths, manifest), 'nothing was measured');
   const judge = (text: string): string => {
     const parsed = parseThreshold(text, []);
@@ -294,5 +294,53 @@ describe('without a wait after the load', () => {
     await expect(
       run([CURRENT, CURRENT], options, (store) => (store.reportsRoles = false)),
     ).rejects.toMatchObject({ code: 'GONG-E166' });
+  });
+});
+
+describe('a replica that passes its reads on', () => {
+  const LIMITS = ['visibility(max) < 1s', 'staleness(max) < 1s', 'versions(max) <= 0'];
+  const REDIRECT_TO_N1 = { servedBy: 'n1', isRedirected: true } as const;
+
+  test('proves no limit if it redirects them', async () => {
+    const { report, judge } = await run([CURRENT, [stopAt(0)]], {}, (store) => {
+      store.passesOnRead = (node) => (node === 'n2' ? REDIRECT_TO_N1 : undefined);
+    });
+    expect(LIMITS.map(judge)).toEqual(['unproven', 'unproven', 'unproven']);
+    expect(report.visibility[1]).toMatchObject({
+      node: 'n2',
+      writes: 0,
+      maxNs: null,
+      atLeast: { maxNs: null },
+    });
+  });
+
+  test('meets the limits if it forwards them', async () => {
+    const { judge } = await run([CURRENT, [stopAt(0)]], {}, (store) => {
+      store.passesOnRead = (node) => (node === 'n2' ? { servedBy: 'n1' } : undefined);
+    });
+    expect(LIMITS.map(judge)).toEqual(['passed', 'passed', 'passed']);
+  });
+
+  test('is not blamed for the stalled node to which it redirects them', async () => {
+    const { catchUp, report, judge } = await run(
+      [CURRENT, CURRENT, [stopAt(SECOND)]],
+      {},
+      (store) => {
+        store.passesOnRead = (node) =>
+          node === 'n2' ? { servedBy: 'n3', isRedirected: true } : undefined;
+      },
+    );
+    expect(catchUp?.behind).toEqual(['n3']);
+    expect(report.behind.map(({ node }) => node)).toEqual(['n3']);
+    expect(LIMITS.map(judge)).toEqual(['broken', 'broken', 'broken']);
+  });
+
+  test('is not awaited if it redirects them after its last stale read', async () => {
+    const { catchUp, judge } = await run([CURRENT, [lagBy(SECOND / 2)]], {}, (store) => {
+      store.passesOnRead = (node, ns) =>
+        node === 'n2' && ns > 5 * SECOND ? REDIRECT_TO_N1 : undefined;
+    });
+    expect(catchUp?.behind).toEqual([]);
+    expect(LIMITS.slice(0, 2).map(judge)).toEqual(['unproven', 'passed']);
   });
 });

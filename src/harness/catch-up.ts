@@ -63,9 +63,12 @@ export async function awaitCatchUp(options: CatchUpOptions): Promise<CatchUpReco
   const nowhere = Map.groupBy(missedByAll, ({ key }) => key)
     .values()
     .map((writes) => Math.max(...writes.map(({ invokedNs }) => invokedNs)));
+  const behind = readers.flatMap(({ node, overdue }, i) =>
+    [overdue ?? [], missed[i] ?? []].flat().map(({ redirectedTo }) => redirectedTo ?? node),
+  );
   return {
     waitedNs: clock.now() - lastWriteNs,
-    behind: nodes.filter((_, i) => readers[i]?.hasTimedOut === true || missed[i]?.length !== 0),
+    behind: [...new Set(behind)],
     // A store that has returned a write or a later one, and then misses it everywhere, has lost it.
     isStoreBehind:
       missedByAll.length > 0 && nodes.every(mayLag) && nowhere.every((ns) => ns > newestReadNs),
@@ -74,8 +77,8 @@ export async function awaitCatchUp(options: CatchUpOptions): Promise<CatchUpReco
 
 class NodeReader {
   readonly node: NodeId;
-  /** Whether the node missed a write when the wait had passed. One fresh read does not refute that. */
-  hasTimedOut = false;
+  /** The write that the node missed when the wait had passed. One fresh read does not refute that. */
+  overdue: MissedWrite | undefined;
   readonly #client: LogicalClient;
   readonly #options: CatchUpOptions;
   #errors = 0;
@@ -103,8 +106,10 @@ class NodeReader {
       }
       if (oldest.confirmedNs > (before?.confirmedNs ?? Infinity))
         deadlineNs = Math.min(clock.now() + waitNs, latestNs);
-      this.hasTimedOut = clock.now() > deadlineNs;
-      if (this.hasTimedOut) return;
+      if (clock.now() > deadlineNs) {
+        this.overdue = oldest;
+        return;
+      }
       if (oldest.key === before?.key) await clock.sleep(POLL_INTERVAL_NS, signal);
       [before, confirmations] = [oldest, 0];
       // The connection stays, because it leads to the replica that is behind.

@@ -22,7 +22,7 @@ interface TrackedKey {
   /** The invocation time of each write with an unknown outcome, by its value. */
   readonly unacknowledged: Map<Json, number>;
   /** For each node whose last read was stale, the oldest write that this read missed. */
-  readonly missed: Map<NodeId, ConfirmedWrite>;
+  readonly missed: Map<NodeId, Omit<MissedWrite, 'key'>>;
   /** For each node, the write of its last miss and the number of fresh reads since then. */
   readonly lastMiss: Map<NodeId, { readonly write: ConfirmedWrite; freshReads: number }>;
   /** Whether the key may have become absent again. */
@@ -32,6 +32,8 @@ interface TrackedKey {
 /** The oldest write of a key that the last read of a node missed. */
 export interface MissedWrite extends ConfirmedWrite {
   readonly key: string;
+  /** If the node redirected the read: the node that served it, or '' if that is unknown. */
+  readonly redirectedTo?: string;
 }
 
 /**
@@ -66,7 +68,9 @@ export class LagTracker {
         continue;
       }
       const missed = this.#findMissedWrite(tracked, value, operation);
-      this.#recordRead(tracked, operation.node, missed);
+      const redirectedTo =
+        completion.isRedirected === true ? (completion.servedBy ?? '') : undefined;
+      this.#recordRead(tracked, operation.node, missed, redirectedTo);
       if (missed !== undefined && setsKeyAge)
         this.#recordLag(invokedNs - missed.confirmedNs, invokedNs);
     }
@@ -84,7 +88,16 @@ export class LagTracker {
     }
   }
 
-  #recordRead(tracked: TrackedKey, node: NodeId, missed: ConfirmedWrite | undefined): void {
+  /**
+   * A redirected read stays with the first node, which may be the only way to its server. A fresh
+   * one ends the wait for that node, because a deposed leader never serves the key again.
+   */
+  #recordRead(
+    tracked: TrackedKey,
+    node: NodeId,
+    missed: ConfirmedWrite | undefined,
+    redirectedTo: string | undefined,
+  ): void {
     const last = tracked.lastMiss.get(node);
     if (missed === undefined) {
       tracked.missed.delete(node);
@@ -93,7 +106,7 @@ export class LagTracker {
     }
     if (last?.write === missed && last.freshReads > this.findFreshSeriesMax(node))
       this.#freshSeries.set(node, last.freshReads);
-    tracked.missed.set(node, missed);
+    tracked.missed.set(node, redirectedTo === undefined ? missed : { ...missed, redirectedTo });
     tracked.lastMiss.set(node, { write: missed, freshReads: 0 });
   }
 

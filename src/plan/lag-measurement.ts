@@ -74,7 +74,7 @@ export function checkCatchUpGate(
   );
   if (hasLimit || behind.length === 0) return [];
   const sentence =
-    `expected every node to catch up after the load, but ${behind.join(' and ')} still missed ` +
+    `expected every node to catch up after the load, but ${behind.map((one) => one || 'the store').join(' and ')} still missed ` +
     `writes after ${formatDuration(waitedNs)}: check the replication, or wait longer with a limit ` +
     "such as --threshold 'visibility(max) < 5m'";
   return [{ gate: 'caught-up', sentence }];

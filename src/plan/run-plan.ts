@@ -155,3 +155,15 @@ export function listPlanWarnings(...plans: readonly RunPlan[]): readonly string[
 export function findPlannedIsolation({ system, workloads }: RunPlan): string | undefined {
   return findClientIsolation({ ...system, ...workloads[0] });
 }
+
+/** Whether only the leader is meant to serve reads, so that a follower may refuse or redirect them. */
+export function doReadsNeedLeader({
+  system: { target, readMode, readFrom },
+  workloads: [{ promise }],
+}: RunPlan): boolean {
+  return (
+    readFrom === 'leader' ||
+    promise.leaderServesReads === true ||
+    target.needsLeader?.('read', readMode) === true
+  );
+}

@@ -59,6 +59,8 @@ export interface Manifest {
   readonly allow?: readonly string[] | undefined;
   /** The anomalies that the target documents. Absent in older runs. */
   readonly documented?: DocumentedAnomalies;
+  /** Whether only the leader is meant to serve the reads. Absent in older runs. */
+  readonly readsNeedLeader?: boolean;
   /** The terms of each workload, by its name. Absent in older runs. */
   readonly terms?: Readonly<Record<string, CheckTerms>>;
   /** The round-trip times between the nodes, in words. Present only with `--rtt`. */

@@ -1,7 +1,7 @@
-import type { Columns } from '../../../checker/index.ts';
 import { type EncodedRegisterOperations, READ_KIND } from './effects.ts';
 import { READ_GUARANTEES, type ReadGuarantee } from './guarantees.ts';
 import type { RegisterAnalysis } from './register.ts';
+import { servingNodeIndexOf } from './serving-node.ts';
 
 /**
  * Finds out whether any client has put the read guarantees at risk. If some nodes serve stale reads,
@@ -19,15 +19,15 @@ export class GuaranteeExposure {
     predecessors: RegisterAnalysis['predecessors'],
     staleRows: Iterable<number>,
   ): void {
-    for (const row of staleRows) this.#staleNodes.add(serverOf(table.columns, row));
+    for (const row of staleRows) this.#staleNodes.add(servingNodeIndexOf(table.columns, row));
     const { readYourWrites: writes, monotonicReads: reads } = predecessors;
     for (let row = 0; row < table.size; row++) {
       if (kind[row] !== READ_KIND) continue;
-      const node = serverOf(table.columns, row);
+      const node = servingNodeIndexOf(table.columns, row);
       this.#nodes.add(node);
       if (writes.starts[row] !== writes.starts[row + 1]) this.#exposed.readYourWrites.add(node);
       for (let i = reads.starts[row] as number; i < (reads.starts[row + 1] as number); i++) {
-        if (serverOf(table.columns, reads.rows[i] as number) !== node)
+        if (servingNodeIndexOf(table.columns, reads.rows[i] as number) !== node)
           this.#exposed.monotonicReads.add(node);
       }
     }
@@ -37,8 +37,4 @@ export class GuaranteeExposure {
     if (this.#staleNodes.size === 0 || this.#nodes.size === 1) return [];
     return READ_GUARANTEES.filter((name) => this.#exposed[name].isDisjointFrom(this.#staleNodes));
   }
-}
-
-function serverOf({ node, servedBy }: Columns, row: number): number {
-  return (servedBy[row] as number) < 0 ? (node[row] as number) : (servedBy[row] as number);
 }

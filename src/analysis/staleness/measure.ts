@@ -13,6 +13,7 @@ import { decideConsistency, invalidateAfterLoss, type ConsistencyMeasures } from
 import type { LinearizabilityCheck } from './decider.ts';
 import { encodeRegisterOperations, MISSING_INDEX, READ_KIND } from './effects.ts';
 import { analyzeRegister, type RegisterAnalysis } from './register.ts';
+import { servingNodeIndexOf } from './serving-node.ts';
 import { forEachReadAfterWrite, TimeSinceWriteHistogram } from './time-since-write.ts';
 import { type StaleRead, StaleRegisterRead } from './stale-read.ts';
 import type { CorruptReadReason } from './versions.ts';
@@ -165,10 +166,8 @@ class ReadStalenessTotals {
     const { of, corrupt, unmeasured } = versions;
     for (const [why, reads] of unmeasured) this.#countUnmeasuredReads(why, reads);
     for (const { row, why } of corrupt) this.#corrupt.push({ read: table.operation(row), why });
-    const { nodes, node, servedBy } = table.columns;
-    const nameOf = (number: number): string | undefined => (number < 0 ? undefined : nodes[number]);
     const serverOf = (row: number): string | null =>
-      nameOf(servedBy[row] as number) ?? nameOf(node[row] as number) ?? null;
+      table.columns.nodes[servingNodeIndexOf(table.columns, row)] ?? null;
     for (let row = 0; row < table.size; row++) {
       if (kind[row] !== READ_KIND || of[row] === MISSING_INDEX) continue;
       const name = serverOf(row);

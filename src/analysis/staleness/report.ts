@@ -10,6 +10,7 @@ import type { CorruptReadReason } from './versions.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import type { StaleReadList } from './stale-read-list.ts';
 import type { LagCurves } from './lag-curves.ts';
+import type { UnservedNode } from './unserved-nodes.ts';
 import type { NodeBehind, NodeVisibility } from './visibility-summary.ts';
 
 export type { NodeVisibility };
@@ -69,11 +70,11 @@ export type StalenessSummary = Pick<
   'readMode' | 'rows' | 'unmeasured' | 'missingWrites' | 'delta'
 > &
   // Earlier releases did not store these fields.
-  Partial<Pick<StalenessReport, 'visibility' | 'behind'>>;
+  Partial<Pick<StalenessReport, 'visibility' | 'behind' | 'unserved'>>;
 
 export function summarizeStaleness(report: StalenessReport): StalenessSummary {
-  const { readMode, rows, unmeasured, missingWrites, delta, visibility, behind } = report;
-  return { readMode, rows, unmeasured, missingWrites, delta, visibility, behind };
+  const { readMode, rows, unmeasured, missingWrites, delta, visibility, behind, unserved } = report;
+  return { readMode, rows, unmeasured, missingWrites, delta, visibility, behind, unserved };
 }
 
 const MISSING_WRITE_NOUNS = {
@@ -117,6 +118,8 @@ export interface StalenessReport {
   /** One entry for each node; none without timestamps. */
   readonly visibility: readonly NodeVisibility[];
   readonly behind: readonly NodeBehind[];
+  /** The nodes that should serve reads, and served none. */
+  readonly unserved: readonly UnservedNode[];
   /** The data of the page's charts; empty without timestamps. */
   readonly charts: {
     readonly nodes: readonly LagCurves[];

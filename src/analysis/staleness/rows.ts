@@ -1,4 +1,5 @@
 import type { StaleRead, StalenessMeasurements } from './measure.ts';
+import { servingNodeOf } from './serving-node.ts';
 import type { StaleShareCurve } from './time-since-write.ts';
 
 export type StaleReadAge = Pick<StaleRead, 'read' | 'lateNs' | 'versionsBehind'>;
@@ -47,11 +48,6 @@ export function buildStaleCurves({
     node,
     bins: histogram.bins(),
   })).toSorted((a, b) => compareNodeNames(a.node ?? '', b.node ?? ''));
-}
-
-/** Returns the node that served a read if known, otherwise the node that received the request. */
-export function servingNodeOf({ servedBy, node }: StaleRead['read']): string | null {
-  return servedBy ?? node ?? null;
 }
 
 /** Orders node names naturally, so that n2 precedes n10. */

@@ -41,7 +41,7 @@ export interface LagEpisode {
   readonly isPending: boolean;
 }
 
-/** The observations of one node, which is the endpoint that received the reads. */
+/** The observations of one node, which is the endpoint that returned the reads. */
 export interface NodeObservations {
   /** Null if the history names no node. */
   readonly node: string | null;
@@ -63,7 +63,7 @@ export interface NodeObservations {
 export class VisibilityCollector {
   readonly #operationsNs: ReadonlyMap<string | null, Float64Array>;
   readonly #nodes = new Map<string | null, NodeObservations>();
-  /** The acknowledgments of the writes of each register, and the nodes that have read it. */
+  /** The acknowledgments of the writes of each register, and the nodes that have read or redirected it. */
   readonly #registers: { acknowledgedNs: number[]; readers: (string | null)[] }[] = [];
 
   constructor(history: Columns) {
@@ -71,7 +71,7 @@ export class VisibilityCollector {
     const silent = new Map(history.nodes.entries());
     for (let row = 0; row < history.size; row++) {
       if (history.returnTime[row] === Infinity) continue;
-      silent.delete(history.node[row] as number);
+      if (history.isRedirected[row] === 0) silent.delete(history.node[row] as number);
       silent.delete(history.servedBy[row] as number);
       getOrCreate(times, endpointOf(history, row), () => []).push(
         history.invokeTime[row] as number,
@@ -80,7 +80,7 @@ export class VisibilityCollector {
     this.#operationsNs = new Map(
       Array.from(times, ([node, ns]) => [node, Float64Array.from(ns).sort()]),
     );
-    // A node on which every operation failed must not drop out of the results.
+    // A node on which every operation failed or was redirected must not drop out of the results.
     for (const node of silent.values()) this.#observationsOf(node);
   }
 
@@ -123,13 +123,17 @@ export class VisibilityCollector {
     const { table, kind, of } = versions;
     const reads = new Map<string | null, number[]>();
     const acknowledgedNs: number[] = [];
+    const { nodes, node: asked, isRedirected } = table.columns;
+    // A node that redirects the reads of a key, as that of another shard does, need not have its writes.
+    const redirecting = new Set<string | null>();
     for (let row = 0; row < table.size; row++) {
       if (kind[row] === WRITE_KIND && table.isCompleted(row))
         acknowledgedNs.push(table.columns.returnTime[row] as number);
-      if (kind[row] === READ_KIND && of[row] !== MISSING_INDEX)
-        getOrCreate(reads, endpointOf(table.columns, row), () => []).push(row);
+      if (kind[row] !== READ_KIND || of[row] === MISSING_INDEX) continue;
+      getOrCreate(reads, endpointOf(table.columns, row), () => []).push(row);
+      if (isRedirected[row] === 1) redirecting.add(nodes[asked[row] as number] ?? null);
     }
-    this.#registers.push({ acknowledgedNs, readers: [...reads.keys()] });
+    this.#registers.push({ acknowledgedNs, readers: [...reads.keys(), ...redirecting] });
     const stale = Map.groupBy(late, ({ row }) => endpointOf(table.columns, row));
     for (const [node, rows] of reads) {
       const observed = this.#observationsOf(node);
@@ -141,9 +145,13 @@ export class VisibilityCollector {
   }
 }
 
-/** A node that forwards its reads is still the place at which an application sees the data. */
-function endpointOf({ nodes, node, servedBy }: Columns, row: number): string | null {
-  return nodes[node[row] as number] ?? nodes[servedBy[row] as number] ?? null;
+/**
+ * A node that forwards its reads is still the place at which an application sees the data. A node
+ * that redirects them is not.
+ */
+function endpointOf({ nodes, node, servedBy, isRedirected }: Columns, row: number): string | null {
+  const first = isRedirected[row] === 1 ? undefined : nodes[node[row] as number];
+  return first ?? nodes[servedBy[row] as number] ?? null;
 }
 
 /** The measured reads of one node in one register, and the stale ones among them, by invocation. */

@@ -6,6 +6,7 @@ import {
   formatMissingWrites,
   type StalenessReport,
 } from '../staleness/report.ts';
+import { describeUnservedNode } from '../staleness/unserved-nodes.ts';
 import { findSlowestNode, type VisibilityQuantiles } from '../staleness/visibility-summary.ts';
 import type { ThresholdResult } from '../statistics/snapshot.ts';
 import {
@@ -25,7 +26,8 @@ const STALE_READS_OF_NODE_MIN = 10;
 
 /**
  * Evaluates a threshold on staleness or visibility. A corrupt read or a lost write breaks it, because
- * that is worse than any delay. An upper limit passes only if no node is still behind at the end.
+ * that is worse than any delay. An upper limit passes only if no node is still behind at the end,
+ * and if each node that should serve reads has served one.
  *
  * @param staleness - undefined if staleness could not be measured
  */
@@ -43,9 +45,10 @@ export function evaluateStaleness(
     metric.name === 'visibility'
       ? evaluateVisibility(metric, staleness, resultOf)
       : evaluateAges(metric, staleness, resultOf);
-  const { behind } = staleness;
-  if (behind.length === 0 || threshold.comparator.startsWith('>')) return result;
-  const { isUnproven, ...noted } = withNote(result, behind.map(describeNodeBehind).join('; '));
+  const { behind, unserved } = staleness;
+  const doubts = [...behind.map(describeNodeBehind), ...unserved.map(describeUnservedNode)];
+  if (doubts.length === 0 || threshold.comparator.startsWith('>')) return result;
+  const { isUnproven, ...noted } = withNote(result, doubts.join('; '));
   const hasExceeded = behind.some(
     ({ waitedNs }) => waitedNs !== null && (threshold.unit !== 'ns' || waitedNs >= threshold.limit),
   );
@@ -105,7 +108,10 @@ function evaluateVisibility(
   staleness: StalenessReport,
   resultOf: ResultBuilder,
 ): ThresholdResult {
-  const { visibility: nodes } = staleness;
+  const { visibility, unserved } = staleness;
+  // A node without a figure must not hide the node that breaks the limit.
+  const serving = visibility.filter(({ node }) => !unserved.some((one) => one.node === node));
+  const nodes = serving.length === 0 ? visibility : serving;
   const slowest = findSlowestNode(nodes, statistic);
   if (slowest === undefined) return resultOf(lacksTimes(statistic));
   const valueOf = (one: VisibilityQuantiles): number | null => one[`${statistic}Ns`];

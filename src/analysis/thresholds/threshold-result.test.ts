@@ -224,6 +224,7 @@ describe('a staleness threshold', () => {
     timeSinceWrite: [],
     visibility: [],
     behind: [],
+    unserved: [],
     charts: { nodes: [], faults: [] },
     unmeasured: [],
     stale: new StaleReadList([], () => expect.unreachable()),

@@ -7,6 +7,10 @@ import {
   summarizeTimes,
   summarizeVisibility,
 } from '../../analysis/staleness/visibility-summary.ts';
+import {
+  listUnservedNodes,
+  omitRedirectingNodes,
+} from '../../analysis/staleness/unserved-nodes.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import { awaitCatchUp, CATCH_UP_WAIT_NS } from '../../harness/catch-up.ts';
@@ -28,7 +32,7 @@ import { findWorkloadMismatch } from '../../targets/workload-compatibility.ts';
 import { allowsLag } from '../../plan/replicas.ts';
 import type { BenchCluster } from './load/store.ts';
 import type { LoadMeasurement } from '../../analysis/statistics/load-measurement.ts';
-import type { RunPlan } from '../../plan/run-plan.ts';
+import { doReadsNeedLeader, type RunPlan } from '../../plan/run-plan.ts';
 
 /** The probe shares the store and the CPUs with the load, so it is lighter than that of `gong stale`. */
 const WRITES_PER_SECOND = 5;
@@ -131,7 +135,14 @@ export async function probeVisibilityDuring(
     sink.close();
   }
   const model = defined(MODELS.get(visibility.model), 'the register model is missing');
-  const { observations } = measureStaleness((await readHistory(file)).columns, model);
+  const { columns } = await readHistory(file);
+  const [unserved, readsNeedLeader] = [listUnservedNodes(columns), doReadsNeedLeader(run)];
+  const observations = omitRedirectingNodes(
+    measureStaleness(columns, model).observations,
+    readsNeedLeader ? unserved : [],
+  );
+  // Without the reads of one replica, the others give no figure for the store.
+  const measuredNs = readsNeedLeader || unserved.length === 0 ? readsNs : [];
   const behind = listNodesBehind(observations, {
     hasTimes: true,
     catchUp: signal.aborted ? undefined : catchUp,
@@ -144,7 +155,7 @@ export async function probeVisibilityDuring(
     );
     return {
       visibility: summarizeVisibility(observations, { behind, roles: undefined }, isInside),
-      staleness: summarizeTimes(readsNs.filter(isInside).map((_, i) => agesNs[i] ?? 0)),
+      staleness: summarizeTimes(measuredNs.filter(isInside).map((_, i) => agesNs[i] ?? 0)),
     };
   };
 }

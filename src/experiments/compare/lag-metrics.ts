@@ -16,6 +16,7 @@ export function parseLagMetric(text: string): MetricDefinition | undefined {
       if (name === 'staleness') return lag?.staleness?.[field] ?? null;
       const timesNs = (lag?.visibility ?? []).map((node) => {
         const leastNs = node.atLeast[field];
+        if (node.writes === 0 && leastNs === 0) return null;
         // If no read missed the write, the time to the next read is only the resolution.
         // A write that never became visible counts with the time for which it was missed.
         return leastNs === 0 ? 0 : (node[field] ?? leastNs);

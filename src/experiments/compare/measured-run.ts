@@ -143,8 +143,10 @@ async function measureLag({
 }: LoadedRunDirectory): Promise<RunMetricInputs['lag']> {
   // The history of a stored run may have been removed.
   const report = statistics?.staleReads ?? (await reads.staleness().catch(() => undefined));
-  const { rows: [all] = [], visibility = [], missingWrites = [] } = report ?? {};
+  const { rows: [all] = [], visibility = [], missingWrites = [], unserved = [] } = report ?? {};
   // The ages omit the reads of writes that never arrived.
   if (all === undefined || all.reads === 0 || missingWrites.length > 0) return undefined;
+  // A node that served no read may be the stalest.
+  if (unserved.length > 0) return undefined;
   return { staleness: all, visibility };
 }

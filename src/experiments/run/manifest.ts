@@ -14,7 +14,12 @@ import { locateProgram } from './tested-program.ts';
 import type { GivenOptions, RunFlags } from '../../lib/options/values.ts';
 import { parseStoredArgs } from '../../lib/options/command-line.ts';
 import { digestCheckTerms } from './check-terms.ts';
-import { formatWorkloadNames, type RunPlan, findPlannedIsolation } from '../../plan/run-plan.ts';
+import {
+  doReadsNeedLeader,
+  formatWorkloadNames,
+  type RunPlan,
+  findPlannedIsolation,
+} from '../../plan/run-plan.ts';
 
 export interface ManifestInputs {
   readonly flags: RunFlags;
@@ -90,6 +95,7 @@ function describeWorkloads(plan: RunPlan) {
       ...documentedAnomalies(sole.promise, sole.workload),
       isRaft: system.target.protocol === 'raft',
     },
+    readsNeedLeader: doReadsNeedLeader(plan),
     terms,
   };
 }

@@ -14,6 +14,7 @@ import type { RunFlags } from '../../lib/options/values.ts';
 import { writeStaleCsv } from '../../report/stale-csv.ts';
 import {
   describeReadGuarantees,
+  describeReadMode,
   formatStalenessReport,
   listCaveats,
 } from '../../report/text/stale-reads.ts';
@@ -53,7 +54,7 @@ export function hasMeasuredReads({ rows, corrupt }: StalenessReport): boolean {
 
 export function formatStaleness(report: StalenessReport): readonly string[] {
   const { headline, header, rows, properties, worst } = formatStalenessReport(report);
-  const hasLag = report.behind.length > 0 || report.stale.length > 0;
+  const hasLag = report.behind.length + report.unserved.length + report.stale.length > 0;
   return [
     ...(hasLag ? [...describeVisibility(report), ...describeResolution(report)] : []),
     headline,
@@ -128,7 +129,12 @@ export async function publishStaleness(
       answers:
         summary === history.headline
           ? []
-          : [...listCaveats(staleness), ...answers, ...describeReadGuarantees(staleness)],
+          : [
+              ...listCaveats(staleness),
+              ...answers,
+              ...describeReadMode(staleness),
+              ...describeReadGuarantees(staleness),
+            ],
       ...(manifest && { store: describeStore(manifest) }),
       notes: [
         ...(manifest === undefined ? [] : listSubjectLines(manifest)),

@@ -32,6 +32,11 @@ export class LaggingStore {
   isDown: (node: string, nowNs: number) => boolean = () => false;
   /** Returns true for a write that takes effect without an acknowledgment. */
   losesResponse: (nowNs: number) => boolean = () => false;
+  /** Returns the endpoint that serves a read in place of `node`, and how the read gets there. */
+  passesOnRead: (
+    node: string,
+    nowNs: number,
+  ) => { readonly servedBy: string; readonly isRedirected?: true } | undefined = () => undefined;
   reportsRoles = true;
 
   /** @param endpoints - the servers behind each endpoint, which get its connections in turn */
@@ -73,8 +78,12 @@ export class LaggingStore {
     this.requests.set(node, (this.requests.get(node) ?? 0) + 1);
   }
 
+  #serversOf(node: string): readonly Replay[] {
+    return this.#endpoints[Number(node.slice(1)) - 1] ?? [];
+  }
+
   #connect(node: string): Client {
-    const servers = this.#endpoints[Number(node.slice(1)) - 1] ?? [];
+    const servers = this.#serversOf(node);
     const replay = servers[this.#connections++ % servers.length] ?? lagBy(0);
     const { signal } = new AbortController();
     this.#count(node);
@@ -93,11 +102,14 @@ export class LaggingStore {
   #apply(node: string, { f, key = '', value }: Invocation, replay: Replay): Completion {
     const [nowNs, versions] = [this.#clock.now(), getOrCreate(this.#versions, key, () => [])];
     if (this.isDown(node, nowNs)) return { type: 'fail', error: 'the node is down' };
-    const appliedNs = replay(nowNs);
+    const passed = f === 'read' ? this.passesOnRead(node, nowNs) : undefined;
+    const [ofServer = replay] = (passed && this.#serversOf(passed.servedBy)) ?? [];
+    const appliedNs = ofServer(nowNs);
     if (f === 'read')
       return {
         type: 'ok',
         value: versions.findLast(({ atNs }) => atNs <= appliedNs)?.value ?? null,
+        ...passed,
       };
     if (node !== 'n1') return { type: 'fail', error: 'the node is read-only' };
     if (!this.dropsWrite(nowNs)) versions.push({ value, atNs: nowNs });

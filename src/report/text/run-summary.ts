@@ -101,7 +101,8 @@ function summarizeOperations({ statistics, outcome, faults }: RunResults): reado
 }
 
 function summarizeVisibility(summary: StalenessSummary | undefined): readonly string[] {
-  const [slowest] = summary?.rows[0]?.stale ? describeVisibility(summary) : [];
+  const hasFinding = summary?.rows[0]?.stale || summary?.unserved?.length;
+  const [slowest] = hasFinding ? describeVisibility(summary) : [];
   return slowest === undefined ? [] : labelLines('visibility', slowest);
 }
 

@@ -230,6 +230,13 @@ const TESTED_READS: Readonly<Record<ReadGuarantee, string>> = {
   monotonicReads: 'the reads that followed a read',
 };
 
+/** Names the read mode, on which every figure depends. A plain history file has none. */
+export function describeReadMode({
+  readMode,
+}: Pick<StalenessReport, 'readMode'>): readonly string[] {
+  return readMode === null ? [] : [`read mode: ${readMode}`];
+}
+
 /** Describes the two guarantees that an application notices, with shares instead of counts. */
 export function describeReadGuarantees(report: StalenessReport): readonly string[] {
   return READ_GUARANTEES.map((name) => {

@@ -1,4 +1,5 @@
 import { describeNodeBehind, type StalenessSummary } from '../../analysis/staleness/report.ts';
+import { describeUnservedNode } from '../../analysis/staleness/unserved-nodes.ts';
 import type { NodeVisibility } from '../../analysis/staleness/visibility-summary.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { plural } from '../../lib/text.ts';
@@ -14,7 +15,8 @@ export function formatNodeWithRole({ node, role }: Pick<NodeVisibility, 'node' |
 export function describeVisibility({
   visibility = [],
   behind = [],
-}: Pick<StalenessSummary, 'visibility' | 'behind'>): readonly string[] {
+  unserved = [],
+}: Pick<StalenessSummary, 'visibility' | 'behind' | 'unserved'>): readonly string[] {
   const stopped = behind.map((one) => {
     const own = visibility.find(({ node }) => node === one.node);
     const text = describeNodeBehind({ ...one, node: own ? formatNodeWithRole(own) : one.node });
@@ -33,11 +35,15 @@ export function describeVisibility({
   const places = current.flatMap((one) => (one.node === null ? [] : formatNodeWithRole(one)));
   const unread = visibility.filter(
     ({ node, writes, unobserved }) =>
-      writes === 0 && unobserved > 0 && !behind.some((one) => one.node === node),
+      writes === 0 && unobserved > 0 && ![...behind, ...unserved].some((one) => one.node === node),
   );
   return [
     ...stopped,
     ...lagging.map(describeTimes),
+    ...unserved.map((one) => {
+      const own = visibility.find(({ node }) => node === one.node);
+      return `${describeUnservedNode({ ...one, node: own ? formatNodeWithRole(own) : one.node })}, so its lag is unknown`;
+    }),
     ...unread.map((one) => `no write was observed on ${formatNodeWithRole(one)}`),
     ...(current.length === 0
       ? []

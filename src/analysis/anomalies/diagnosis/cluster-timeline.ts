@@ -35,13 +35,14 @@ export interface Leadership {
 export interface ServedOperation {
   readonly node?: string | null | undefined;
   readonly servedBy?: string | null | undefined;
+  readonly isRedirected?: boolean;
   readonly invokeTime: number;
   /** Infinity if the outcome is unknown. */
   readonly returnTime: number;
 }
 
-export function serverOf({ node, servedBy }: ServedOperation): string | undefined {
-  return servedBy ?? node ?? undefined;
+export function serverOf({ node, servedBy, isRedirected }: ServedOperation): string | undefined {
+  return servedBy ?? (isRedirected === true ? undefined : node) ?? undefined;
 }
 
 /** Whether `later` replaced `earlier`. Nodes that all lead from the start replace no one. */

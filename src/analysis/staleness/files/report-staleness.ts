@@ -21,7 +21,8 @@ import {
   type ReportedStaleRead,
   type StalenessReport,
 } from '../report.ts';
-import { servingNodeOf, buildStaleCurves, buildStaleRows } from '../rows.ts';
+import { buildStaleCurves, buildStaleRows } from '../rows.ts';
+import { servingNodeOf } from '../serving-node.ts';
 import { createSetMeasurement } from '../sets/measure.ts';
 import { findMissingWrites } from './missing-writes.ts';
 import type { CatchUpRecord } from '../../../results/catch-up.ts';
@@ -33,6 +34,7 @@ import {
   summarizeVisibility,
 } from '../visibility-summary.ts';
 import { StaleReadList } from '../stale-read-list.ts';
+import { listUnservedNodes, omitRedirectingNodes } from '../unserved-nodes.ts';
 
 export interface StalenessReportOptions {
   /** The read mode of the run; null if the history does not record it. */
@@ -47,6 +49,8 @@ export interface StalenessReportOptions {
   /** Absent unless the run waited for its nodes to catch up. */
   readonly catchUp?: CatchUpRecord | undefined;
   readonly roles?: ReadonlyMap<string, ReplicationRole>;
+  /** See `Manifest.readsNeedLeader`. By default, each node that received a read must serve one. */
+  readonly readsNeedLeader?: boolean;
 }
 
 /**
@@ -79,6 +83,7 @@ export function reportStaleness(
     auditStartNs = Infinity,
     catchUp,
     roles,
+    readsNeedLeader = false,
   }: StalenessReportOptions,
 ): StalenessReport {
   const { columns, lines, nemesis } = history;
@@ -130,7 +135,10 @@ export function reportStaleness(
     ],
   });
   const behind = listNodesBehind(found.observations, { hasTimes, catchUp });
-  const timed = hasTimes ? found.observations : [];
+  const unserved = listUnservedNodes(measured);
+  const timed = hasTimes
+    ? omitRedirectingNodes(found.observations, readsNeedLeader ? unserved : [])
+    : [];
   return {
     schema: STALENESS_SCHEMA,
     model: model.name,
@@ -139,6 +147,7 @@ export function reportStaleness(
     timeSinceWrite: buildStaleCurves(found),
     visibility: summarizeVisibility(timed, { behind, roles }),
     behind,
+    unserved: readsNeedLeader ? [] : unserved,
     charts: { nodes: buildLagCurves(timed, behind), faults: hasTimes ? windows : [] },
     unmeasured: found.unmeasured,
     stale: new StaleReadList(found.stale, reportStaleRead),

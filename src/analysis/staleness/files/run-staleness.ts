@@ -57,6 +57,8 @@ export async function readRunContext(
     auditStartNs: findAuditStartNs(events),
     catchUp: events.find((event) => event.type === 'catch-up'),
     roles: findReplicationRoles(events, manifest?.config['replicasBehind']),
+    // A run of an earlier release does not say which of its nodes had to serve reads.
+    readsNeedLeader: manifest !== undefined && manifest.readsNeedLeader !== false,
   };
 }
 
