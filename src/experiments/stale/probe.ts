@@ -7,7 +7,11 @@ import {
 } from '../../lib/options/values.ts';
 import { readRunRecord } from '../../report/index.ts';
 import { STALENESS_SCHEMA, type StalenessReport } from '../../analysis/staleness/report.ts';
-import { describeReadGuarantees, listCaveats } from '../../report/text/stale-reads.ts';
+import {
+  describeReadGuarantees,
+  describeReadMode,
+  listCaveats,
+} from '../../report/text/stale-reads.ts';
 import { formatTable } from '../../report/text/table.ts';
 import {
   buildVisibilityTable,
@@ -25,7 +29,7 @@ import {
 import { decideOutcome } from '../outcome/outcome.ts';
 import { outcomeLines, outcomeText, outcomeMarkdown } from '../outcome/render.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
-import { type PerformRunFunction, performRun } from '../run/run.ts';
+import { type PerformRunFunction, performRun, resolveRunFlags } from '../run/run.ts';
 import {
   buildStalenessJson,
   formatStaleness,
@@ -39,6 +43,7 @@ import { escapeToOneLine } from '../../lib/one-line.ts';
 import { makeRunView } from '../run/view.ts';
 import { publishResult } from '../outcome/publish.ts';
 import { listSubjectLines } from '../../report/subject-facts.ts';
+import { findProbeReadMode } from '../../plan/probe-read-mode.ts';
 
 /**
  * Runs the workload `visibility`, and reports how long after a write each node may be read.
@@ -56,9 +61,11 @@ export async function runProbe(
     ...omitOptions(pickOptions(given, listOptionsIn('stale')), ['json']),
     allowDocumented: true,
   };
+  // As an option, the mode becomes part of the command that repeats the run.
+  const readMode = await findProbeReadMode(resolveRunFlags({ options }));
   const run = await perform(
     {
-      options,
+      options: { ...options, ...(readMode !== undefined && { readMode }) },
       hooks: { view: { ...makeRunView(control), showsSummary: false }, keepsReads: true },
     },
     nestControl(control),
@@ -77,9 +84,12 @@ export async function runProbe(
   // The run has reported a history that cannot be read.
   const staleness = await reads?.staleness().catch(() => undefined);
   if (staleness === undefined || !hasMeasuredReads(staleness)) {
-    const json = { schema: STALENESS_SCHEMA, directory, visibility: [], ...outcome };
-    sendResult(control, json, wrapped([...errors, outcomeText(outcome)].join('\n')));
-    const facts = [...(record.manifest ? listSubjectLines(record.manifest) : []), ...errors];
+    const used = record.manifest?.config['readMode'];
+    const mode = { readMode: typeof used === 'string' ? used : null };
+    const json = { schema: STALENESS_SCHEMA, directory, ...mode, visibility: [], ...outcome };
+    const lines = [...describeReadMode(mode), ...errors];
+    sendResult(control, json, wrapped([...lines, outcomeText(outcome)].join('\n')));
+    const facts = [...(record.manifest ? listSubjectLines(record.manifest) : []), ...lines];
     await publishResult(control, {
       outcome,
       markdown: () => outcomeMarkdown('the probe measured no read', outcome, facts),
@@ -111,6 +121,7 @@ export async function runProbe(
 function formatAnswer(staleness: StalenessReport): readonly string[] {
   return [
     ...describeVisibility(staleness),
+    ...describeReadMode(staleness),
     ...describeReadGuarantees(staleness),
     ...describeResolution(staleness),
     ...listCaveats(staleness),

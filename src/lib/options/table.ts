@@ -361,7 +361,7 @@ export const RUN_OPTIONS = {
   readMode: {
     value: '<mode>',
     affects: 'setup',
-    help: "read mode of the target, such as linearizable, lease or stale (default: the target's first mode)",
+    help: "read mode of the target, such as linearizable, lease or stale (default: the target's first mode; in gong stale with --endpoints, that of the store's own client)",
   },
   sessions: {
     affects: 'setup',

@@ -26,6 +26,8 @@ export function makeNatsTarget(): Target & LaunchableTarget {
     asServer: { formatUrl: (address) => `nats://${address}` },
     standardPorts: { client: 4222, others: [6222, 7222, 7422, 8222] },
     readModes: ['leader', 'direct'],
+    // NATS's clients create a bucket with `allow_direct`, and then read from any replica.
+    unconfiguredReadMode: 'direct',
     functions: ['read', 'write', 'cas', 'enqueue', 'dequeue'],
     batchLoading: { keysMax: 128 },
     hasLeader: true,

@@ -36,6 +36,8 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
     asServer: { formatUrl: (address) => address },
     standardPorts: { client: 2181, others: [2888, 3888, 7000, 8080] },
     readModes: [...BARRIER_BY_READ_MODE.keys()],
+    // ZooKeeper's clients send `sync` only if the application calls it.
+    unconfiguredReadMode: 'local',
     functions: ['read', 'write', 'cas', 'enqueue', 'dequeue', 'acquire', 'renew', 'release'],
     batchLoading: { keysMax: 250 },
     hasLeader: true,

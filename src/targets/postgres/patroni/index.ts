@@ -1,6 +1,7 @@
 import type { Weakness } from '../../../contracts/anomaly.ts';
 import type { NodeStatus, Target } from '../../../contracts/target.ts';
 import { SECOND } from '../../../lib/duration.ts';
+import { REGISTER_MODELS } from '../../sql/operations.ts';
 import type { SqlSettings } from '../../sql/settings.ts';
 import { LOST_COMMIT_ANOMALIES, type GuaranteeContext, makeSqlTarget } from '../../sql/target.ts';
 import type { QueryFunction } from '../../sql/wire.ts';
@@ -29,6 +30,9 @@ import { POSTGRES_REPLICATION } from '../replication.ts';
 const STANDBY_TIMELINE_SQL = `
 SELECT coalesce(received_tli::text, 'hidden') FROM pg_stat_wal_receiver, pg_stat_get_activity(pid)
 WHERE status IS NULL OR (status = 'streaming' AND backend_start < now() - interval '5 seconds')`;
+
+/** In this read mode a standby serves the reads that it receives, as it does for `psql`. */
+const ANY_NODE_READ_MODE = 'any';
 
 /** Both failover weaknesses are from Patroni's manual, "Replication modes". */
 const ASYNC_FAILOVER_WEAKNESS: Weakness = {
@@ -67,27 +71,35 @@ export function makePatroniTarget(): Target {
     name: 'patroni',
     portDefault: 5432,
     otherPorts: [8008],
-    readModes: ['primary'],
+    readModes: ['primary', ANY_NODE_READ_MODE],
     choices: { replication: ['async', 'sync'], ttl: TTL_CHOICES },
     launchChoices: ['replication', 'ttl'],
     optionRules: PATRONI_OPTION_RULES,
     deriveSettings: (options) => listDisabledParameters(options, 'postgresql.parameters.'),
     documentedGuarantee: (config, deployment) => ({
       ...PG_COMPATIBLE_SYSTEM_BASE.documentedGuarantee(config, deployment),
-      weaker: {
-        allows: ['stale-read'],
-        needs: 'leader-change',
-        note: 'a deposed primary serves reads until Patroni stops it',
-      },
+      weaker:
+        deployment.readMode === ANY_NODE_READ_MODE
+          ? {
+              allows: ['stale-read'],
+              note: 'a standby serves reads from the WAL that it has replayed so far',
+            }
+          : {
+              allows: ['stale-read'],
+              needs: 'leader-change',
+              note: 'a deposed primary serves reads until Patroni stops it',
+            },
       weaknesses: [
         ...failoverWeaknesses(config, deployment),
         ...durabilityWeaknesses(deployment.servers),
       ],
     }),
-    async prepareSession(query, { isolation }, { isLaunched }) {
+    async prepareSession(query, { isolation }, { isLaunched, readMode }) {
       // One check is enough for a session: a primary must restart to become a standby.
-      if (await isStandby(query)) throw new Error('not the primary');
-      return preparePostgresSession(query, isolation, { isLaunched, isPrimary: true });
+      const isPrimary = !(await isStandby(query));
+      if (!isPrimary && readMode !== ANY_NODE_READ_MODE) throw new Error('not the primary');
+      const level = !isPrimary && isolation === 'serializable' ? 'repeatable-read' : isolation;
+      return preparePostgresSession(query, level, { isLaunched, isPrimary });
     },
     async readVersion(query) {
       const { value } = await query(`SELECT current_setting('${PATRONI_VERSION_SETTING}', true)`);
@@ -125,6 +137,14 @@ function adaptSqlTarget(target: Target): Target {
   const adapted = {
     ...target,
     needsLinkProxies: true,
+    unconfiguredReadMode: ANY_NODE_READ_MODE,
+    needsLeader: (f, readMode) => f !== 'read' || readMode !== ANY_NODE_READ_MODE,
+    promises(context) {
+      const promise = target.promises(context);
+      if (context.readMode !== ANY_NODE_READ_MODE) return promise;
+      // A standby has no serializable transactions, but a read of a register is the same at every level.
+      return { ...promise, models: promise.models?.filter((one) => REGISTER_MODELS.includes(one)) };
+    },
     withSettings: (...run) => adaptSqlTarget(target.withSettings?.(...run) ?? target),
   } satisfies Target;
   delete adapted.asServer;

@@ -133,3 +133,16 @@ async function echo(name: string): Promise<TcpAddress> {
   await once(server.listen(0, host), 'listening');
   return serverAddress(server);
 }
+
+test('in the read mode any, a standby serves reads of registers, which may always be stale', () => {
+  const target = makePatroniTarget();
+  const promise = target.promises({ readMode: 'any', settings: target.resolveSettings({}) });
+  expect(promise).toMatchObject({ allows: ['stale-read'], models: ['register', 'cas-register'] });
+  expect(promise).not.toHaveProperty('needs');
+  const routes = [
+    ['read', 'any'],
+    ['write', 'any'],
+    ['read', 'primary'],
+  ] as const;
+  expect(routes.map(([f, mode]) => target.needsLeader?.(f, mode))).toEqual([false, true, true]);
+});
