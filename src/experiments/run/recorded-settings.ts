@@ -50,7 +50,8 @@ export function collectEffectiveSettings(flags: RunFlags, plan: RunPlan): Manife
     endpoints: null,
     ...system.clusterKind.recordedSettings,
     ...(endpointVariables.some((name) => name !== null) && { endpointVariables }),
-    keyPrefix: system.keyPrefix ?? null,
+    // A run whose servers did not report writes nothing, so `gong remove-keys` has no reason to contact them.
+    keyPrefix: plan.inputs.reportFailure === undefined ? (system.keyPrefix ?? null) : null,
     ...collectTargetSettings(plan),
   };
 }
