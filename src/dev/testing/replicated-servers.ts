@@ -52,6 +52,50 @@ export async function startReplicatedPostgres(context: ServerContext): Promise<R
   };
 }
 
+/** Starts an independent server that can publish or subscribe, with the superuser `postgres`. */
+export async function startLogicalPostgres(context: ServerContext, name: string): Promise<string> {
+  const settings = { 'postgres.server.wal_level': 'logical' };
+  const [url = ''] = await launch(context, makePostgresTarget(), name, 1, settings);
+  await execute(PG_DRIVER_AND_DIALECT, url, 'SELECT 1');
+  const data = path.join(context.directory, name, 'n1/postgres/data');
+  await reloadPostgres(data, 'host all all all trust');
+  await execute(PG_DRIVER_AND_DIALECT, url, 'SELECT 1', { user: 'postgres' });
+  return url;
+}
+
+/** Starts a proxy that sends each new connection to the server that `moveTo` has named last. */
+export async function startMovableAddress(
+  { stack }: ServerContext,
+  first: string,
+): Promise<{ readonly url: string; moveTo(url: string | undefined): void }> {
+  let current: string | undefined = first;
+  const sockets = new Set<Socket>();
+  const closeAll = (): void => sockets.forEach((one) => one.destroy());
+  const server = createServer({ noDelay: true }, (client) => {
+    if (current === undefined) return void client.destroy();
+    const upstream = connect(portOf(current), '127.0.0.1').setNoDelay(true);
+    client.pipe(upstream).pipe(client);
+    for (const socket of [client, upstream]) {
+      sockets.add(socket);
+      socket
+        .on('error', () => {})
+        .on('close', () => [client, upstream].forEach((one) => one.destroy()));
+    }
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  stack.defer(() => {
+    closeAll();
+    server.close();
+  });
+  return {
+    url: `${new URL(first).protocol}//127.0.0.1:${(server.address() as AddressInfo).port}`,
+    moveTo(url) {
+      current = url;
+      closeAll();
+    },
+  };
+}
+
 /** Starts Pgpool-II, which balances the reads over the servers, and returns its URL. */
 export async function startPgpool(
   { stack, directory, id }: ServerContext,
@@ -96,19 +140,34 @@ export async function startPgpool(
   return url;
 }
 
-/** Starts a primary and a read-only replica. */
-export async function startReplicatedMariadb(context: ServerContext): Promise<ReplicatedServers> {
-  const file = path.join(context.directory, 'grants.sql');
-  await writeFile(
-    file,
-    'SET sql_log_bin = 0;\nGRANT REPLICATION SLAVE, REPLICATION SLAVE ADMIN ON *.* TO gong;\n',
-  );
-  const start = async (name: string, ...options: string[]): Promise<string> => {
-    const target = withServerOptions(makeMariadbTarget(), [`--init-file=${file}`, ...options]);
-    return (await launch(context, target, name, 1))[0] ?? '';
-  };
+/** Starts MariaDB with the further user `admin`, who has every privilege. Several nodes form a Galera cluster. */
+export async function startMariadbWithAdmin(
+  context: ServerContext,
+  name: string,
+  nodes: number,
+  options: readonly string[],
+): Promise<readonly string[]> {
+  const file = path.join(context.directory, `${name}-grants.sql`);
+  const statements = [
+    'SET sql_log_bin = 0, wsrep_on = OFF',
+    'GRANT REPLICATION SLAVE, REPLICATION SLAVE ADMIN ON *.* TO gong',
+    'CREATE USER IF NOT EXISTS admin',
+    'GRANT ALL ON *.* TO admin WITH GRANT OPTION',
+  ];
+  await writeFile(file, statements.map((one) => `${one};\n`).join(''));
+  const target = withServerOptions(makeMariadbTarget(), [`--init-file=${file}`, ...options]);
+  return launch(context, target, name, nodes);
+}
+
+/** Starts a primary and a replica. The user `gong` cannot see the status of the replication. */
+export async function startReplicatedMariadb(
+  context: ServerContext,
+  replicaOptions: readonly string[] = ['--read-only'],
+): Promise<ReplicatedServers> {
+  const start = async (name: string, ...options: string[]): Promise<string> =>
+    (await startMariadbWithAdmin(context, name, 1, options))[0] ?? '';
   const primary = await start('mariadb-primary');
-  const replica = await start('mariadb-replica', '--server-id=2', '--read-only');
+  const replica = await start('mariadb-replica', '--server-id=2', ...replicaOptions);
   const { port, ...controls } = await startDelayingLink(context, primary);
   await execute(MYSQL_DRIVER_AND_DIALECT, primary, 'SELECT 1');
   const source = `MASTER_HOST = '127.0.0.1', MASTER_PORT = ${port}, MASTER_USER = 'gong', MASTER_SSL = 0`;

@@ -87,6 +87,18 @@ export function execute(
   });
 }
 
+/** Runs a statement once, and returns its first value. */
+export async function queryValue(
+  wire: SqlDriverAndDialect,
+  url: string,
+  sql: string,
+  user = 'gong',
+): Promise<string | undefined> {
+  const login = { user, database: 'gong', password: '' };
+  using connection = new Connection({ url, portDefault: 0, wire, login });
+  return (await connection.runInSession(TIMEOUT_NS, (query) => query(sql))).value;
+}
+
 export const portOf = (url: string): number => Number(new URL(url).port);
 
 /** Starts a primary and a standby with TLS, and a second standby without it. */

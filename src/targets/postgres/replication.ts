@@ -208,7 +208,8 @@ function refuse(
   const additions = primary.publications
     .filter(({ name, takesTable }) => !takesTable && subscribed.includes(name))
     .map(({ quoted }) => `ALTER PUBLICATION ${quoted} ADD TABLE ${table};`);
-  const known = [...new Set([...subscriptions.map(({ name }) => name), ...primary.slots])];
+  const known =
+    subscriptions.length > 0 ? [...new Set(subscriptions.map(({ name }) => name))] : primary.slots;
   const readers = new Set(
     (subscribers.length > 0 ? subscribers : [primary]).map(({ user }) => user),
   );

@@ -87,7 +87,7 @@ function deploy(servers: readonly FakeServer[], make = makeMariadbTarget) {
   const urlOf = (port: number): string => `mysql://127.0.0.1:${port}`;
   return {
     writes,
-    async open(ports = servers.map((_, i) => i + 1), primaryPort?: number) {
+    open: async (ports = servers.map((_, i) => i + 1), primaryPort?: number) => {
       const endpoints = ports.map(urlOf);
       const target = make().withSettings?.({}, endpoints) as Required<Target>;
       const primary = primaryPort === undefined ? undefined : urlOf(primaryPort);
@@ -103,7 +103,7 @@ function deploy(servers: readonly FakeServer[], make = makeMariadbTarget) {
         roles: topology.servers.map(({ role }) => role).join(),
       };
     },
-    removeKeys(ports: readonly number[], primaryPort?: number) {
+    removeKeys: (ports: readonly number[], primaryPort?: number) => {
       const primary = primaryPort === undefined ? undefined : urlOf(primaryPort);
       return make().footprint?.removeKeys?.(
         { urls: ports.map(urlOf), primary, timeoutNs },

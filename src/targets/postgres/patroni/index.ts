@@ -72,6 +72,7 @@ export function makePatroniTarget(): Target {
     portDefault: 5432,
     otherPorts: [8008],
     readModes: ['primary', ANY_NODE_READ_MODE],
+    unconfiguredReadMode: ANY_NODE_READ_MODE,
     choices: { replication: ['async', 'sync'], ttl: TTL_CHOICES },
     launchChoices: ['replication', 'ttl'],
     optionRules: PATRONI_OPTION_RULES,
@@ -98,8 +99,7 @@ export function makePatroniTarget(): Target {
       // One check is enough for a session: a primary must restart to become a standby.
       const isPrimary = !(await isStandby(query));
       if (!isPrimary && readMode !== ANY_NODE_READ_MODE) throw new Error('not the primary');
-      const level = !isPrimary && isolation === 'serializable' ? 'repeatable-read' : isolation;
-      return preparePostgresSession(query, level, { isLaunched, isPrimary });
+      return preparePostgresSession(query, isolation, { isLaunched, isPrimary });
     },
     async readVersion(query) {
       const { value } = await query(`SELECT current_setting('${PATRONI_VERSION_SETTING}', true)`);
@@ -137,7 +137,6 @@ function adaptSqlTarget(target: Target): Target {
   const adapted = {
     ...target,
     needsLinkProxies: true,
-    unconfiguredReadMode: ANY_NODE_READ_MODE,
     needsLeader: (f, readMode) => f !== 'read' || readMode !== ANY_NODE_READ_MODE,
     promises(context) {
       const promise = target.promises(context);
