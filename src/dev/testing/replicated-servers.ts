@@ -72,7 +72,10 @@ export async function startMovableAddress(
   const sockets = new Set<Socket>();
   const closeAll = (): void => sockets.forEach((one) => one.destroy());
   const server = createServer({ noDelay: true }, (client) => {
-    if (current === undefined) return void client.destroy();
+    if (current === undefined) {
+      client.destroy();
+      return;
+    }
     const upstream = connect(portOf(current), '127.0.0.1').setNoDelay(true);
     client.pipe(upstream).pipe(client);
     for (const socket of [client, upstream]) {

@@ -301,7 +301,8 @@ export function makeSqlTarget(
 
 function failoverTargetProperties(system: SqlDatabaseDefinition): Partial<Target> {
   const { failover } = system;
-  if (failover === undefined) return { nodesDefault: () => 1 };
+  // The term stays 0 even if the user promotes a replica.
+  if (failover === undefined) return { nodesDefault: () => 1, reportsLaggingTerm: true };
   return {
     nodesDefault: () => 3,
     hasLeader: true,
