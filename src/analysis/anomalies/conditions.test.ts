@@ -207,3 +207,10 @@ test('an eviction excuses only the writes that precede it', async () => {
   expect(await isExcused(evicting, staleRead(13, 15), weakness)).toBe(false);
   expect(await isExcused(STABLE, staleRead(5, 15), weakness)).toBe(false);
 });
+
+test('the primaries of several shards are no leader change until one of them is replaced', async () => {
+  const shards = (third: string) =>
+    ['LLLLLLLLLL', 'LLLLLLLLLL', third].flatMap((roles, i) => probe(`n${i + 1}`, roles, () => 0));
+  expect(await isExcused(shards('ffffffffff'), staleRead(4, 6))).toBe(false);
+  expect(await isExcused(shards('fffffLLLLL'), staleRead(4, 6))).toBe(true);
+});

@@ -128,7 +128,9 @@ function listLeaderChanges(cluster: ClusterTimeline): readonly Interval[] {
     const next = findNextProbe(leadership);
     const endNs = next?.time ?? Infinity;
     // A primary that restarts without an election remains the same leader.
-    if (previous !== undefined && (previous.node !== node || previous.term !== term))
+    // The primaries of several shards all lead from their first probe, and replace no one.
+    const isInitial = term === null && previousProbeNs === -Infinity;
+    if (previous !== undefined && !isInitial && (previous.node !== node || previous.term !== term))
       changes.push([previousProbeNs, Math.max(firstNs, Math.min(othersEndNs, endNs))]);
     // The successor may be a node that Gong does not probe.
     if (next !== undefined && next.leadership === undefined) changes.push([lastNs, endNs]);
