@@ -59,6 +59,9 @@ export const visibility: Workload = {
 
 class PollingGenerator implements Generator {
   readonly #nodes: number;
+  /** One key for each shard, and the key of each polled node. */
+  readonly #keys: readonly string[];
+  readonly #keysOfNodes: readonly string[];
   readonly #writeIntervalNs: number;
   /** The time between two reads of one node, and between two reads of one of its clients. */
   readonly #readIntervalNs: number;
@@ -66,10 +69,13 @@ class PollingGenerator implements Generator {
   readonly #dueNs = new Map<number, number>();
   #startNs: number | undefined;
   #value = 0;
-  #hasUnreadWrite = false;
+  #roamingReads = 0;
+  #unreadKey: string | undefined;
 
   constructor(options: WorkloadOptions) {
-    const { nodes = 1, writesPerSecond = WRITES_PER_SECOND } = options.polling ?? {};
+    const { nodes = 1, writesPerSecond = WRITES_PER_SECOND, shards } = options.polling ?? {};
+    this.#keysOfNodes = shards?.flatMap((one) => one.nodes.map(() => KEY + one.keySuffix)) ?? [KEY];
+    this.#keys = [...new Set(this.#keysOfNodes)];
     const connections = Math.max(1, (options.concurrency - FIRST_POLLER) / nodes);
     this.#nodes = nodes;
     this.#writeIntervalNs = SECOND / writesPerSecond;
@@ -78,9 +84,10 @@ class PollingGenerator implements Generator {
   }
 
   next({ client, nowNs }: NextOperationRequest): GeneratorDecision {
-    if (client === WRITER && this.#hasUnreadWrite) {
-      this.#hasUnreadWrite = false;
-      return invokeInstruction(readInvocation(KEY));
+    if (client === WRITER && this.#unreadKey !== undefined) {
+      const read = readInvocation(this.#unreadKey);
+      this.#unreadKey = undefined;
+      return invokeInstruction(read);
     }
     this.#startNs ??= nowNs;
     const [offsetNs, intervalNs] = this.#findSchedule(client);
@@ -89,8 +96,13 @@ class PollingGenerator implements Generator {
     // A late client skips its missed turns, so that a store gets no burst after an outage.
     const turns = Math.floor((nowNs - dueNs) / intervalNs) + 1;
     this.#dueNs.set(client, Math.round(dueNs + turns * intervalNs));
+    if (client === WRITER) {
+      const key = this.#keys[this.#value % this.#keys.length] ?? KEY;
+      return invokeInstruction({ f: 'write', key, value: ++this.#value });
+    }
+    const position = client === ROAMING_READER ? this.#roamingReads++ : client;
     return invokeInstruction(
-      client === WRITER ? { f: 'write', key: KEY, value: ++this.#value } : readInvocation(KEY),
+      readInvocation(this.#keysOfNodes[position % this.#keysOfNodes.length] ?? KEY),
     );
   }
 
@@ -102,12 +114,12 @@ class PollingGenerator implements Generator {
     return [turn * this.#readIntervalNs, this.#pollerIntervalNs];
   }
 
-  onCompletion(_: number, { f }: Invocation, completion: Completion): void {
-    if (f === 'write') this.#hasUnreadWrite = completion.type === 'ok';
+  onCompletion(_: number, { f, key }: Invocation, completion: Completion): void {
+    if (f === 'write') this.#unreadKey = completion.type === 'ok' ? key : undefined;
   }
 
   finalReads(): readonly Invocation[] {
-    return finalRead(KEY);
+    return this.#keys.flatMap(finalRead);
   }
 
   takeFinishedKeys(): readonly string[] {

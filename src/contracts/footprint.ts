@@ -11,6 +11,8 @@ export interface RunningServers {
 export interface KeyRemovalServers extends RunningServers {
   /** The endpoint that `--primary` names, in the command or else in the run. */
   readonly primary?: string | undefined;
+  /** Receives lines that name further servers, before these get the login. */
+  readonly onDiscovered?: ((lines: readonly string[]) => void) | undefined;
 }
 
 /** Data of the user that the restart of a server would lose. The keys of Gong's runs do not count. */

@@ -216,6 +216,8 @@ export interface PromiseContext {
   readonly nodes?: number;
   /** True if the user has declared that a node sends reads to replicas, which `nodes` does not count. */
   readonly hasHiddenReplicas?: boolean;
+  /** True if the running servers form shards, of which one has a replica. */
+  readonly hasReplicatedShards?: boolean;
   /** The model of the workload. Absent until the workload is chosen. */
   readonly model?: string;
   /** True if the workload is checked at the promised isolation level instead of by its model. */

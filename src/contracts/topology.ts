@@ -9,10 +9,22 @@ export interface TopologyServer {
   readonly role: 'primary' | 'replica' | 'peer' | 'unknown';
 }
 
+/** The servers that hold one part of the keys. */
+export interface Shard {
+  /** Every key that ends with this text belongs to the shard, whatever its prefix. */
+  readonly keySuffix: string;
+  /** Positions in `Topology.servers`, that of the primary first. */
+  readonly servers: readonly [number, ...number[]];
+}
+
 /** Plain data without secrets, which the worker processes of a benchmark also receive. */
 export interface Topology {
-  /** The servers in the order of the endpoints. */
+  /** The servers in the order of the endpoints, and then those that the endpoints have named. */
   readonly servers: readonly TopologyServer[];
+  /** Absent if every server has all keys. */
+  readonly shards?: readonly Shard[];
+  /** The addresses of the replicas that are not in `servers`, because the store reports them as down. */
+  readonly downReplicas?: readonly string[];
   /** The answers of the servers for the plan, in one or two lines. */
   readonly summary: readonly string[];
   readonly warnings: readonly string[];
@@ -27,6 +39,14 @@ export interface TopologyRequest {
   readonly timeoutNs: number;
 }
 
+/** What a run needs from the clients of a topology. */
+export interface TopologyUse {
+  /** If true, a client of a sharded store asks its own node first, whichever shard has the key. */
+  readonly hasFaults: boolean;
+  /** Whether the promise of the run lets a replica serve these clients. */
+  allowsStaleReads(clients: { readonly readMode: string; readonly model: string }): boolean;
+}
+
 export interface TopologyAccess {
   /**
    * Asks the servers, and changes nothing. Gong retries after a rejection, for as long as it waits for
@@ -36,5 +56,5 @@ export interface TopologyAccess {
    */
   read(request: TopologyRequest): Promise<Topology>;
   /** Makes the probes and the clients of this target follow the result of `read`. */
-  adopt(topology: Topology): void;
+  adopt(topology: Topology, use: TopologyUse): void;
 }

@@ -1,6 +1,7 @@
 import type { SeededRandomGenerator } from '../lib/prng.ts';
 import type { Json } from '../../checker/index.ts';
 import type { Completion, Invocation } from './client.ts';
+import type { NodeId } from './names.ts';
 
 export interface WorkloadOptions {
   /** The number of operations on a key before a new key replaces it. */
@@ -12,7 +13,23 @@ export interface WorkloadOptions {
   /** The values of the workload's own settings, by name. Omitted settings have their defaults. */
   readonly settings?: Readonly<Record<string, number>>;
   /** For a workload with `polling`: the number of nodes that serve reads, and the rate of the writes. */
-  readonly polling?: { readonly nodes: number; readonly writesPerSecond: number };
+  readonly polling?: {
+    readonly nodes: number;
+    readonly writesPerSecond: number;
+    /** Present if each node holds only the keys of one shard. The shards share the rate of the writes. */
+    readonly shards?: readonly PolledShard[] | undefined;
+  };
+}
+
+/** A shard, for which a polling workload has one key. */
+export interface PolledShard {
+  /** See `Shard.keySuffix`. */
+  readonly keySuffix: string;
+  /** The node that gets the writes, unless another member reports that it leads. */
+  readonly primary: NodeId;
+  readonly members: readonly NodeId[];
+  /** The nodes to read from. The clients are assigned round-robin to those of all shards, in this order. */
+  readonly nodes: readonly NodeId[];
 }
 
 /**

@@ -56,6 +56,10 @@ export function planLagMeasurement(
   };
 }
 
+export function isLeaderRead({ target, readMode, readFrom }: SystemUnderTest): boolean {
+  return readFrom === 'leader' || target.needsLeader?.('read', readMode) === true;
+}
+
 /** Returns the number of nodes that serve reads in the read mode of the run. */
 export function countReadNodes({ target, readMode, nodes }: SystemUnderTest): number {
   if (target.needsLeader?.('read', readMode) === true) return 1;

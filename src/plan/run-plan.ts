@@ -17,10 +17,12 @@ import { warnOfTightLimits } from './flags/round-trips.ts';
 import { refuseFaultPhases } from './flags/threshold-flags.ts';
 import { loadPlanInputs, type PlanInputs, type PlanRequest } from './inputs.ts';
 import type { RunPurpose } from './purpose.ts';
+import { allowsLag } from './replicas.ts';
 import { listWorkloadNames } from './requested-workloads.ts';
 import { planRules, type RunRules } from './rules.ts';
+import { addDiscoveredNodes, requireProbedReplicas } from './shards.ts';
 import { configureSystem, type SystemUnderTest } from './system.ts';
-import { planWorkloads, type WorkloadPlan, type WorkloadPlans } from './workloads.ts';
+import { findPromise, planWorkloads, type WorkloadPlan, type WorkloadPlans } from './workloads.ts';
 import { findClientIsolation } from './flags/isolation-flag.ts';
 
 export interface RunPlan {
@@ -62,6 +64,25 @@ export function revisePlan({ inputs }: RunPlan, change: Partial<PlanInputs>): Ru
 }
 
 function derivePlan(inputs: PlanInputs): RunPlan {
+  const ofEndpoints = derivePlanOfNodes(inputs);
+  const hasFaults = ofEndpoints.faults.planned.length > 0;
+  // The scripts and the shells that inject faults know only the nodes of `--endpoints`.
+  const all = hasFaults ? undefined : addDiscoveredNodes(inputs);
+  const plan = all === undefined ? ofEndpoints : { ...derivePlanOfNodes(all), inputs };
+  const { system, workloads } = plan;
+  if (system.topology === undefined) return plan;
+  requireProbedReplicas(
+    system,
+    workloads.flatMap(({ thresholds }) => thresholds),
+  );
+  system.target.topology?.adopt(system.topology, {
+    hasFaults,
+    allowsStaleReads: (clients) => allowsLag(findPromise(system, clients)),
+  });
+  return plan;
+}
+
+function derivePlanOfNodes(inputs: PlanInputs): RunPlan {
   const { flags, purpose, seed, durationNs, wrapWorkload = (workload) => workload } = inputs;
   const system = configureSystem(inputs);
   const rules = planRules(inputs, system);

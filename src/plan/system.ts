@@ -28,6 +28,7 @@ import { parseReplicasBehind } from './replicas.ts';
 import { describeUnappliedSettings } from './unapplied-settings.ts';
 import { loadDeclaredFaults } from './user-code/custom-nemesis.ts';
 import type { Topology } from '../contracts/topology.ts';
+import { warnOfUnprobedReplicas } from './shards.ts';
 import { parsePrimaryFlag } from './topology.ts';
 
 /** The store, its nodes and its network. Its `target` has the settings and the key prefix of the run. */
@@ -80,7 +81,6 @@ export function configureSystem(inputs: PlanInputs): SystemUnderTest {
     requireSeparateNodes(flags.start, nodes, flags.basePort);
   const names = clusterKind.nameNodes?.(nodes) ?? nameNodes(nodes);
   const target = configureTarget(loaded.target, { ...loaded, settings, nodes });
-  if (topology !== undefined) target.topology?.adopt(topology);
   const { survives } = target;
   const capabilities = supportedCapabilities(clusterKind, { ...loaded.target, survives });
   const cluster = { ...loaded, target, settings, nodes, capabilities };
@@ -113,6 +113,7 @@ export function configureSystem(inputs: PlanInputs): SystemUnderTest {
     warnings: [
       ...loaded.warnings,
       ...(topology?.warnings ?? []),
+      ...warnOfUnprobedReplicas({ topology, nodes }),
       ...describeUnappliedSettings(target, namedSettings, flags),
     ],
   };

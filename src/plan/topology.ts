@@ -34,7 +34,9 @@ export function selectPrimary(
 }
 
 /** Returns the lines `topology` of a plan. */
-export function describeTopology(topology: Topology | undefined): readonly string[] {
+export function describeTopology(
+  topology: Pick<Topology, 'summary'> | undefined,
+): readonly string[] {
   return (topology?.summary ?? []).map(
     (line, i) => `  ${i === 0 ? 'topology' : '        '}  ${escapeToOneLine(line)}`,
   );

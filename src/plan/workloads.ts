@@ -1,7 +1,12 @@
 import type { IsolationLevel } from '../../checker/index.ts';
 import { needsOf } from '../analysis/checks/table.ts';
 import type { Threshold } from '../analysis/thresholds/threshold.ts';
-import type { ConsistencyPromise, PromiseContext, Target } from '../contracts/target.ts';
+import type {
+  ConnectOptions,
+  ConsistencyPromise,
+  PromiseContext,
+  Target,
+} from '../contracts/target.ts';
 import type { ClientLoadSettings } from '../harness/controlled-load.ts';
 import type { RunTimeouts } from '../harness/run-options.ts';
 import { defined } from '../lib/assert.ts';
@@ -21,11 +26,17 @@ import { parseLoadFlags } from './flags/load-flags.ts';
 import { extendFinalReads } from './flags/round-trips.ts';
 import { parseThresholdFlags } from './flags/threshold-flags.ts';
 import type { PlanInputs } from './inputs.ts';
-import { countReadNodes, planLagMeasurement, whyNoStalenessMetric } from './lag-measurement.ts';
+import {
+  countReadNodes,
+  isLeaderRead,
+  planLagMeasurement,
+  whyNoStalenessMetric,
+} from './lag-measurement.ts';
 import { readsSettingsAfterStart } from './load-system.ts';
 import { allowReplicaReads } from './replicas.ts';
 import type { RunRules } from './rules.ts';
 import { requireShareableWorkloads, selectSettings, shareLoad } from './shared-run.ts';
+import { hasReplicatedShards, pollShards } from './shards.ts';
 import type { SystemUnderTest } from './system.ts';
 
 /** Everything that depends on a workload, or on what the store promises to it. */
@@ -91,6 +102,15 @@ export function adaptTargetToWorkload(
   return ownKeyPrefix === undefined ? renamed : withKeyPrefix(renamed, ownKeyPrefix);
 }
 
+/** Returns what the store promises to these clients, whose read mode may differ from that of the run. */
+export function findPromise(
+  system: SystemUnderTest,
+  { readMode, model }: Pick<ConnectOptions, 'readMode' | 'model'>,
+): ConsistencyPromise {
+  const promise = system.target.promises({ ...toPromiseContext(system), readMode, model });
+  return allowReplicaReads(promise, system.replicasBehind);
+}
+
 function toPromiseContext(system: SystemUnderTest): PromiseContext {
   const { readMode, settings, nodes, clusterKind, replicasBehind, serverSettings } = system;
   return {
@@ -100,6 +120,7 @@ function toPromiseContext(system: SystemUnderTest): PromiseContext {
     controlsNodes: clusterKind.startsNodes,
     ...(replicasBehind.length > 0 && { hasHiddenReplicas: true }),
     ...(serverSettings && { serverSettings }),
+    ...(hasReplicatedShards(system.topology) && { hasReplicatedShards: true }),
   };
 }
 
@@ -129,7 +150,9 @@ function planWorkload(
   const promise = weakenGuaranteeForWorkload(declared, workload);
   const { hasWeakReads, weaknesses } = documentedAnomalies(promise, workload);
   const isolationCheck = selectIsolationCheck({ target, promise: declared, workload }, flags);
-  const load = parseLoadFlags(flags, workload, system.nodes, countReadNodes(system));
+  const shards = pollShards(system, isLeaderRead(system) ? 'primaries' : 'all');
+  const readNodes = shards?.flatMap(({ nodes }) => nodes).length ?? countReadNodes(system);
+  const load = parseLoadFlags(flags, workload, system.nodes, readNodes);
   const thresholds = parseThresholdFlags(flags.threshold, {
     functions: workload.functions,
     workload: workload.name,
@@ -156,7 +179,11 @@ function planWorkload(
     promise,
     model: selectModel(workload, promise),
     hasWeakReads,
-    load: { ...load, ...lag.load },
+    load: {
+      ...load,
+      ...lag.load,
+      ...(load.polling && shards && { polling: { ...load.polling, shards } }),
+    },
     limits: extendFinalReads(system.roundTrips, {
       ...rules.limits,
       // A target that admits stale reads gets more time to converge.

@@ -864,6 +864,14 @@ export const ERROR_TEXTS: ErrorTexts = {
     "a PostgreSQL subscriber is not prepared for Gong's table",
     'run the statements that the message lists, or use a database without a publication',
   ],
+  E918: [
+    'an endpoint is part of a Redis Cluster, but refuses to list its nodes',
+    'grant the user +cluster|nodes',
+  ],
+  E919: [
+    'a limit on staleness cannot cover a replica of a sharded store, because it is down or is no node of the run',
+    'repair the replica, list every server in --endpoints, or remove the threshold',
+  ],
   E930: ['a command other than gong run got a list of workloads', 'pass one workload'],
   E931: [
     'a workload appears twice in a list, or cannot share a run with others',

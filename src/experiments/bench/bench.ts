@@ -107,8 +107,10 @@ export async function runComparedBench(
   flags: BenchFlags,
   argv: readonly string[],
   control: ExperimentControl,
+  onPlanned?: RunHooks['onPlanned'],
 ): Promise<{ readonly exit: ExitCode; readonly directory: string }> {
   const config = await readBenchConfig(flags);
+  onPlanned?.(config.run);
   await config.run.system.clusterKind.requireAvailable?.();
   const series = { flags, argv, control, commit: null, plan: '', execute: recordRun };
   const report = await runRepetition(series, config, undefined);

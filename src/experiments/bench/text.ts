@@ -62,7 +62,7 @@ export function describeBenchPlan(config: BenchConfig, isDryRun = false): string
     `  cluster   ${clusterKind.describe(plural(nodes, `${target.name} node`), system)}, no faults`,
     ...describeTopology(system.topology),
     ...describeRoundTrips(system),
-    `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections to ${config.usesAllNodes ? 'all nodes' : 'one node'}`,
+    `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections to ${describeLoadedNodes(config)}`,
     config.workloadFile === undefined
       ? `  data      ${describeDataSet(data)}`
       : `  workload  ${config.workloadFile}`,
@@ -348,4 +348,10 @@ function explainBottleneck(figures: LoadMeasurement): string {
     default:
       return assertNever(type);
   }
+}
+
+function describeLoadedNodes({ run, usesAllNodes }: BenchConfig): string {
+  const nodes = usesAllNodes ? 'all nodes' : 'one node';
+  if (run.system.topology?.shards === undefined) return nodes;
+  return `${usesAllNodes ? nodes : 'the primaries'}, each request to the shard of its key`;
 }

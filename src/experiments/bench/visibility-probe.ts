@@ -13,6 +13,9 @@ import {
 } from '../../analysis/staleness/unserved-nodes.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { NodeId } from '../../contracts/names.ts';
+import type { PolledShard } from '../../contracts/workload.ts';
+import { readFromEveryNode } from '../../harness/interpreter/final-reads.ts';
+import { createShardChooser } from '../../harness/interpreter/shard-placement.ts';
 import { awaitCatchUp, CATCH_UP_WAIT_NS } from '../../harness/catch-up.ts';
 import { runGeneratorOnClients } from '../../harness/interpreter/interpreter.ts';
 import { createClosedLoopPacer } from '../../harness/interpreter/pace.ts';
@@ -30,6 +33,7 @@ import { LineWriter } from '../../results/line-writer.ts';
 import { withKeyPrefix } from '../../targets/key-prefix.ts';
 import { findWorkloadMismatch } from '../../targets/workload-compatibility.ts';
 import { allowsLag } from '../../plan/replicas.ts';
+import { pollShards } from '../../plan/shards.ts';
 import type { BenchCluster } from './load/store.ts';
 import type { LoadMeasurement } from '../../analysis/statistics/load-measurement.ts';
 import { doReadsNeedLeader, type RunPlan } from '../../plan/run-plan.ts';
@@ -53,9 +57,10 @@ export interface VisibilityProbeOptions {
 /** Whether the reads of a benchmark may lag even without a fault, so that the load can cause a lag. */
 export function hasLaggingReplicas(run: RunPlan): boolean {
   // The probe lowers the throughput on a small machine, and a lone node has no replica to measure.
-  return (
-    (run.system.nodes > 1 || run.system.replicasBehind.length > 0) && canProbe(run) && mayLag(run)
-  );
+  const { nodes, topology, replicasBehind } = run.system;
+  const hasReplicas =
+    topology?.shards === undefined ? nodes > 1 : pollShards(run.system, 'replicas') !== undefined;
+  return (hasReplicas || replicasBehind.length > 0) && canProbe(run) && mayLag(run);
 }
 
 export function mayLag({ system: { replicasBehind }, workloads: [{ promise }] }: RunPlan): boolean {
@@ -85,7 +90,11 @@ export async function probeVisibilityDuring(
   const replicas = store
     .listServingNodes()
     .filter((node) => node !== primary || run.system.replicasBehind.includes(node));
-  const nodes = replicas.length === 0 ? [primary] : replicas;
+  const shards =
+    (mayLag(run) ? pollShards(run.system, 'replicas') : undefined) ??
+    pollShards(run.system, 'primaries');
+  const nodes =
+    shards?.flatMap((one) => one.nodes) ?? (replicas.length === 0 ? [primary] : replicas);
   const lag = new LagTracker(visibility);
   const sink = new LineWriter(file, run.rules.linesWaitMs);
   const ended = new AbortController();
@@ -106,7 +115,7 @@ export async function probeVisibilityDuring(
       },
     });
     const ports = createPorts(options, recorder);
-    const polling = pollNodes(options, { ports, primary, nodes, end: ended.signal });
+    const polling = pollNodes(options, { ports, primary, nodes, shards, end: ended.signal });
     // Neither task may outlive an error of the other.
     const [measured, polled] = await Promise.allSettled([
       clock
@@ -179,12 +188,14 @@ interface PolledNodes {
   readonly ports: ClientDependencies;
   readonly primary: NodeId;
   readonly nodes: readonly NodeId[];
+  readonly shards: readonly PolledShard[] | undefined;
   readonly end: AbortSignal;
 }
 
-function pollNodes(
-  { run }: VisibilityProbeOptions,
-  { ports, primary, nodes, end }: PolledNodes,
+/** Returns the first unused process id. */
+async function pollNodes(
+  { run, signal }: VisibilityProbeOptions,
+  { ports, primary, nodes, shards, end }: PolledNodes,
 ): Promise<number> {
   const polling = defined(visibility.polling, 'the workload does not poll');
   const concurrency = polling.countClients(nodes.length, CONNECTIONS_PER_NODE);
@@ -193,18 +204,28 @@ function pollNodes(
     ...run.workloads[0].load,
     concurrency,
     settings: { readRate },
-    polling: { nodes: nodes.length, writesPerSecond: WRITES_PER_SECOND },
+    polling: { nodes: nodes.length, writesPerSecond: WRITES_PER_SECOND, shards },
   };
-  return runGeneratorOnClients({
+  const generator = visibility.generator(load, makeRandom(run.seed));
+  // The client of a polled node finds the primary of its shard, even after a failover.
+  const route = (_: number, f: string) => (f === 'write' ? 'nodes' : 'own');
+  const firstProcess = await runGeneratorOnClients({
     ...ports,
     ...(run.system.target.hasCostlyClients !== true && {
       connect: renewConnections(ports, polling, concurrency),
     }),
-    generator: visibility.generator(load, makeRandom(run.seed)),
+    generator,
     pace: createClosedLoopPacer(),
     nodes,
     concurrency,
-    chooseNode: (client, { f }) => (f === 'write' ? primary : assignRoundRobin(nodes)(client)),
+    chooseNode: shards
+      ? createShardChooser({ shards, route, readFrom: 'any', isPrimary: () => false })
+      : (client, { f }) => (f === 'write' ? primary : assignRoundRobin(nodes)(client)),
     signal: end,
   });
+  if (shards === undefined) return firstProcess;
+  // The redirects show which keys a node does not hold, and the catch-up rereads only the newest key.
+  const invocations = generator.finalReads();
+  await readFromEveryNode({ ...ports, nodes, invocations, firstProcess, signal });
+  return firstProcess + nodes.length * (invocations.length + 1);
 }

@@ -40,7 +40,7 @@ import {
 import type { LoadFlags } from '../bench/load-flags.ts';
 import { runComparedBench } from '../bench/bench.ts';
 import { removeStoredKeys } from '../remove-keys/remove-keys.ts';
-import { recordFootprint } from '../guards/footprint.ts';
+import { createTopologyPrinter, recordFootprint } from '../guards/footprint.ts';
 import { planSoleWorkload, type RunPlan, listPlanWarnings } from '../../plan/run-plan.ts';
 import type { RunPurpose } from '../../plan/purpose.ts';
 import { SILENT_VIEW } from '../run/view.ts';
@@ -163,6 +163,8 @@ export class SeriesRunner {
   readonly #metrics: readonly MetricDefinition[];
   /** The directories of the runs whose data sets are to be removed from a running cluster. */
   readonly #loaded: string[] = [];
+  /** The plans of the runs are not shown, but the user must see which servers get the login. */
+  readonly #onPlanned: (plan: RunPlan) => void;
 
   constructor(
     request: SeriesCommandLine,
@@ -173,6 +175,8 @@ export class SeriesRunner {
     this.control = control;
     this.#perform = request.perform ?? performRun;
     this.#metrics = metrics;
+    const print = createTopologyPrinter(control);
+    this.#onPlanned = ({ system }) => print(system.topology?.summary ?? []);
   }
 
   /** Performs one run on a fresh cluster. If it throws, the error is printed and has no metrics. */
@@ -189,7 +193,7 @@ export class SeriesRunner {
     const control = createBenchControl(this.control, label);
     return this.#measure(run, async () => {
       if (this.#loaded.length > 0) await removeStoredKeys(this.#loaded.splice(0), {}, control);
-      const result = await runComparedBench(flags, argv, control);
+      const result = await runComparedBench(flags, argv, control, this.#onPlanned);
       const { stays, isRemovable } = recordFootprint(template.config.system, false) ?? {};
       if (stays === true && isRemovable === true && result.exit === EXIT.pass)
         this.#loaded.push(result.directory);
@@ -247,7 +251,7 @@ export class SeriesRunner {
       options: { ...template.options, seed },
       unrecorded,
       purpose,
-      hooks,
+      hooks: { ...hooks, onPlanned: this.#onPlanned },
     };
     return this.#measure(run, () => this.#perform(request, nestControl(this.control)));
   }

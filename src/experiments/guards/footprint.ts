@@ -9,6 +9,7 @@ import { BASIC_FOOTPRINT } from '../../targets/footprint.ts';
 import { KEY_PREFIX_STEM } from '../../targets/key-prefix.ts';
 import { type ExperimentControl, sendNote, wrapped } from '../control.ts';
 import type { SystemUnderTest } from '../../plan/system.ts';
+import { describeTopology } from '../../plan/topology.ts';
 import type { RunPlan } from '../../plan/run-plan.ts';
 
 type System = Pick<SystemUnderTest, 'target' | 'clusterKind' | 'keyPrefix'>;
@@ -59,6 +60,20 @@ export function describeWrites(system: System, hasPrefix: boolean): readonly str
 export function sendSeriesWrites(control: ExperimentControl, plans: readonly RunPlan[]): void {
   const lines = new Set(plans.flatMap(({ system }) => describeWrites(system, false)));
   for (const line of lines) sendNote(control, wrapped(`${line}\n`));
+}
+
+/** Returns a function that prints the summary of a topology, each only once. */
+export function createTopologyPrinter(
+  control: ExperimentControl,
+): (summary: readonly string[]) => void {
+  const printed = new Set<string>();
+  return (summary) => {
+    const text = describeTopology({ summary })
+      .map((line) => `${line}\n`)
+      .join('');
+    if (text !== '' && !printed.has(text)) sendNote(control, wrapped(text));
+    printed.add(text);
+  };
 }
 
 /** False for a run that ended before its clients started. */

@@ -19,6 +19,7 @@ import {
 } from '../control.ts';
 import { acceptEndpoints, readEndpoints } from '../../plan/flags/endpoints-flag.ts';
 import { formatCommands } from '../guards/full-store.ts';
+import { createTopologyPrinter } from '../guards/footprint.ts';
 import { findStoredRuns, type StoredRun } from './stored-runs.ts';
 import { selectPrimary } from '../../plan/topology.ts';
 
@@ -26,7 +27,7 @@ import { selectPrimary } from '../../plan/topology.ts';
 const REQUEST_TIMEOUT_NS = 60 * SECOND;
 
 /** No repetition of the command cures these errors. */
-const TOPOLOGY_REFUSALS: ReadonlySet<string> = new Set(['GONG-E915', 'GONG-E916']);
+const TOPOLOGY_REFUSALS: ReadonlySet<string> = new Set(['GONG-E915', 'GONG-E916', 'GONG-E918']);
 
 export interface RemoveKeysFlags {
   /** Replaces the recorded endpoints. */
@@ -68,12 +69,18 @@ export async function removeStoredKeys(
   if (runs.length === 0) sendText(control, 'no stored run has written to a running cluster\n');
   const removed: Removal[] = [];
   const recoveries = new Set<string>();
+  const onDiscovered = createTopologyPrinter(control);
   for (const run of runs) {
     try {
       const { footprint, urls } = loadFootprint(run, given, file?.target);
       const recorded = given === undefined ? run.config['primary'] : undefined;
       const node = flags.primary ?? (typeof recorded === 'string' ? recorded : undefined);
-      const servers = { urls, primary: selectPrimary(node, urls), timeoutNs: REQUEST_TIMEOUT_NS };
+      const servers = {
+        urls,
+        primary: selectPrimary(node, urls),
+        timeoutNs: REQUEST_TIMEOUT_NS,
+        onDiscovered,
+      };
       const keys = flags.dryRun === true ? undefined : await removeKeys(footprint, run, servers);
       const count = keys === undefined ? 'the keys' : plural(keys, 'key');
       const action = flags.dryRun === true ? 'would remove' : 'removed';

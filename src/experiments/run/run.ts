@@ -128,6 +128,7 @@ async function beginRun(
   const paths = await createRunDirWithManifest(plan, { ...inputs, startedAt });
   const view = hooks.view ?? makeRunView(control);
   view.note(text);
+  hooks.onPlanned?.(plan);
   return { plan, paths, control, hooks, view, clock };
 }
 

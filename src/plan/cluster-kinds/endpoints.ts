@@ -2,7 +2,11 @@ import { endpointsCluster } from '../../clusters/endpoints/endpoints-cluster.ts'
 import { addressOf, describeEndpoint } from '../../lib/endpoint.ts';
 import type { ClusterKind } from './kind.ts';
 
-export function createEndpointsKind(urls: readonly string[]): ClusterKind {
+/** @param urls - the URLs of the nodes, if the listed servers have named further ones */
+export function createEndpointsKind(
+  listed: readonly string[],
+  urls: readonly string[] = listed,
+): ClusterKind {
   return {
     name: 'endpoints',
     flag: '--endpoints',
@@ -13,8 +17,9 @@ export function createEndpointsKind(urls: readonly string[]): ClusterKind {
     runsLocalPrograms: false,
     mayHaveKeys: true,
     nodeCount: urls.length,
-    recordedSettings: { endpoints: urls.map(addressOf) },
-    describe: (nodes) => `${nodes}, already running: ${urls.map(describeEndpoint).join(', ')}`,
+    recordedSettings: { endpoints: listed.map(addressOf) },
+    describe: (nodes) => `${nodes}, already running: ${listed.map(describeEndpoint).join(', ')}`,
+    withDiscoveredNodes: (all) => createEndpointsKind(listed, all),
     launch: async () => endpointsCluster(urls),
   };
 }

@@ -53,6 +53,8 @@ export interface ClusterKind extends ClusterKindSummary {
   readonly injectsOnlyNamedFaults?: boolean;
   /** Undefined if `--nodes` chooses the number. */
   readonly nodeCount?: number;
+  /** Returns the kind whose nodes are these servers. Absent if only the listed servers can be nodes. */
+  readonly withDiscoveredNodes?: ((urls: readonly string[]) => ClusterKind) | undefined;
   /** Applies unless the target has its own limit. */
   readonly startTimeoutNs?: number;
   /** The roles of the services that are not nodes, from which a partition can cut the nodes off. */

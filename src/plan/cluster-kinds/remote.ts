@@ -37,6 +37,8 @@ export function createRemoteKind({ flag, way, peerAddresses }: RemoteSelection):
     ...REMOTE_SUMMARY,
     flag,
     injectsOnlyNamedFaults: true,
+    // Gong has no shell on a discovered server.
+    withDiscoveredNodes: undefined,
     unsupportedFaultFix: 'let Gong start the nodes',
     async probeEngineLimits(_system, print) {
       const isLacking = await (lacksOneWayCuts ??= nodesLackOneWayCuts(way, print));

@@ -50,7 +50,13 @@ export function addBuiltInClient(
     );
   let configured = base;
   let endpoints: readonly string[] | undefined;
-  const probe: Target['probe'] = source.makeProbe?.() ?? ((...args) => configured.probe(...args));
+  // A store that reports replicas has the roles of the original, which keep writes away from them.
+  let hasReplicas = false;
+  const compatibleProbe = source.makeProbe?.();
+  const probe: Target['probe'] = (...args) =>
+    compatibleProbe === undefined || hasReplicas
+      ? configured.probe(...args)
+      : compatibleProbe(...args);
   return {
     ...own,
     ...(isolation && { isolation }),
@@ -94,7 +100,10 @@ export function addBuiltInClient(
     ...(topology && {
       topology: {
         read: (request) => (configured.topology ?? topology).read(request),
-        adopt: (found) => configured.topology?.adopt(found),
+        adopt(found, use) {
+          hasReplicas = found.servers.some(({ role }) => role === 'replica');
+          configured.topology?.adopt(found, use);
+        },
       },
     }),
     registerAddresses: (nodes) => configured.registerAddresses?.(nodes),

@@ -24,7 +24,7 @@ const TLS_FIXES: TlsFixes = {
 };
 
 /**
- * Sends `INFO server` as the first request of a connection, and returns the reply.
+ * Sends the first request of a connection, and returns the reply.
  *
  * @throws UserError (`usage`): GONG-E467 if the server denies access, GONG-E485 if TLS fails. Any other
  *   error means that the server may respond later
@@ -33,13 +33,14 @@ export async function requireAccess(
   url: string,
   connection: Connection,
   timeoutNs: number,
+  command: readonly string[],
 ): Promise<Reply> {
   await using others = new AsyncDisposableStack();
-  const info = connection.sendAndReadReply(['INFO', 'server'], timeoutNs);
+  const first = connection.sendAndReadReply(command, timeoutNs);
   const ping = () => others.use(connectTheOtherWay(url)).sendAndReadReply(['PING'], timeoutNs);
   const hasTls = findRedisLogin(url).tls !== undefined;
-  if (hasTls && (await ignoresHandshake(connection, info, ping))) throw wrongTransportError(url);
-  const result = await info;
+  if (hasTls && (await ignoresHandshake(connection, first, ping))) throw wrongTransportError(url);
+  const result = await first;
   const error = explainResult(url, result);
   if (error !== undefined) throw error;
   if (result.type === 'reply') return result.reply;

@@ -1,13 +1,15 @@
 import type { Client } from '../../contracts/client.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { toStoreCall } from '../../raft/client/calls.ts';
+import { findBatchWrites, toStoreCall } from '../../raft/client/calls.ts';
 import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/session-client.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
-import { toRedisCommand, SUPPORTED_MODELS } from './commands.ts';
+import { firstKeyOf, toRedisCommand, SUPPORTED_MODELS } from './commands.ts';
 import { type Connection, type RequestResult, makeRemainingTimeGetter } from './connection.ts';
-import { matchRedirect, RedirectFollower, type RedirectTargets } from './redirects.ts';
+import { RedirectFollower, type RedirectTargets, type RoutedResult } from './redirects.ts';
 import { isErrorReply } from './reply.ts';
+import { writeShardedBatch } from './sharded-batch.ts';
+import { guardWrite, REPLICA_REFUSAL, type WriteGuard } from './write-guard.ts';
 
 const UNSUPPORTED_OP_ERROR_CONTEXT = {
   target: 'redis',
@@ -15,38 +17,76 @@ const UNSUPPORTED_OP_ERROR_CONTEXT = {
   models: SUPPORTED_MODELS,
 };
 
+/** How a client reaches the servers. */
+export interface ClientRouting extends RedirectTargets {
+  /** True for a Redis Cluster, in which one command may name only keys of one slot. */
+  readonly isSharded?: boolean;
+  /** Returns the present protection of the client's own server. */
+  readonly findGuard?: () => WriteGuard | undefined;
+}
+
 /** Creates a client of one server. Each write waits for `wait` replicas to confirm it. */
 export function connectTo(
   url: string,
   { readMode, model }: ConnectOptions,
   wait: number = 0,
-  targets: RedirectTargets = { urls: undefined, names: new Map() },
+  routing: ClientRouting = { urls: undefined, names: new Map() },
 ): Client {
-  const servers = new RedirectFollower(url, targets);
+  const servers = new RedirectFollower(url, routing);
   return {
     async invoke(invocation, deadlineNs) {
       const call = SUPPORTED_MODELS.includes(model) ? toStoreCall(model, invocation) : undefined;
-      const command = call === undefined ? undefined : toRedisCommand(call, readMode);
-      if (call === undefined || command === undefined)
+      const plain = call === undefined ? undefined : toRedisCommand(call, readMode);
+      if (call === undefined || plain === undefined)
         throw unsupportedOperationError(invocation, model, UNSUPPORTED_OP_ERROR_CONTEXT);
-      const isCompared = call.type === 'command' && call.command.type === 'cas';
       const leftNs = makeRemainingTimeGetter(deadlineNs);
-      const first = await servers.home.sendAndReadReply(command, deadlineNs);
-      const routed = matchRedirect(first) && (await servers.follow(command, first, leftNs));
-      const attempted = toAttemptOutcome(routed?.result ?? first, isCompared);
+      const batch =
+        routing.isSharded === true && call.type === 'command' && findBatchWrites(call.command);
+      if (batch) {
+        const results = await writeShardedBatch(servers, batch, leftNs);
+        return outcomeToCompletion(model, invocation, await confirmBatch(results, wait, leftNs));
+      }
+      // A read of the mode `primary` counts as a write, so that no replica serves it.
+      const isLocalRead = plain[0] === 'GET';
+      const guard = isLocalRead ? undefined : routing.findGuard?.();
+      if (guard === 'refusal') return { type: 'fail', error: REPLICA_REFUSAL };
+      const command = guard === 'script' ? guardWrite(plain) : plain;
+      const route = servers.chooseRoute(firstKeyOf(plain), isLocalRead);
+      let routed = { result: await route.connection.sendAndReadReply(command, deadlineNs), route };
+      if (servers.needsAnotherServer(routed))
+        routed = await servers.follow(command, routed, leftNs);
+      const isCompared = call.type === 'command' && call.command.type === 'cas';
+      const attempted = toAttemptOutcome(routed.result, isCompared);
       if (wait > 0 && call.type === 'command' && attempted.type === 'ok' && attempted.applied) {
-        const error = await waitForReplicas(routed?.connection ?? servers.home, wait, leftNs());
+        const error = await waitForReplicas(routed.route.connection, wait, leftNs());
         // The primary has applied the write, but a failover may lose it.
         if (error !== undefined) return { type: 'info', error };
       }
       const completion = outcomeToCompletion(model, invocation, attempted);
-      const servedBy = routed?.servedBy;
+      const { servedBy } = routed.route;
       return servedBy === undefined || completion.type !== 'ok'
         ? completion
         : { ...completion, servedBy, isRedirected: true };
     },
     [Symbol.asyncDispose]: () => servers[Symbol.asyncDispose](),
   };
+}
+
+/** A batch is not atomic, so after an error, its other writes may have happened. */
+async function confirmBatch(
+  results: readonly RoutedResult[],
+  wait: number,
+  leftNs: () => number,
+): Promise<AttemptOutcome> {
+  for (const { result } of results) {
+    const outcome = toAttemptOutcome(result, false);
+    if (outcome.type !== 'ok') return { type: 'unknown', error: outcome.error };
+  }
+  for (const { connection } of new Set(wait === 0 ? [] : results.map(({ route }) => route))) {
+    const error = await waitForReplicas(connection, wait, leftNs());
+    if (error !== undefined) return { type: 'unknown', error };
+  }
+  return { type: 'ok', value: 'OK', applied: true, served: {} };
 }
 
 /** Returns an error unless enough replicas confirm. `WAIT` covers only its own socket's writes. */

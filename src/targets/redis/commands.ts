@@ -78,3 +78,8 @@ export function toRedisCommand(call: Call, readMode: string): readonly string[] 
       return assertNever(command);
   }
 }
+
+/** Returns the key by which Redis Cluster routes a result of `toRedisCommand`. */
+export function firstKeyOf(command: readonly string[]): string {
+  return command[command[0] === 'EVAL' ? 3 : 1] ?? '';
+}

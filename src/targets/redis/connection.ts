@@ -20,16 +20,25 @@ export type RequestResult =
   /** The request was written to the socket, and its outcome is unknown. */
   | { readonly type: 'maybe-sent'; readonly error: string };
 
+/** The number of commands in a request, and the replies before the last one. */
+interface Pipeline {
+  readonly length: number;
+  readonly replies: Reply[];
+}
+
+const NO_PIPELINE: Pipeline = { length: 1, replies: [] };
+
 interface PendingRequest {
   readonly request: string;
   readonly resolve: (exchange: RequestResult) => void;
   readonly timer: NodeJS.Timeout;
   isSent: boolean;
+  readonly pipeline: Pipeline;
 }
 
 /**
  * A lazily opened socket to one server or Sentinel, discarded after anything but a complete
- * response. It sends one request at a time and never retries, unlike npm clients.
+ * response. It sends one request or pipeline at a time and never retries, unlike npm clients.
  */
 export class Connection implements AsyncDisposable {
   /**
@@ -39,6 +48,7 @@ export class Connection implements AsyncDisposable {
   static #unwritten: Connection[] = [];
   readonly #address: TcpAddress;
   readonly #login: RedisLogin;
+  readonly #setup: readonly (readonly string[])[];
   #socket: Socket | undefined;
   /** The commands that the socket must still complete before it sends a request. */
   #loginCommands: (readonly string[])[] = [];
@@ -48,8 +58,16 @@ export class Connection implements AsyncDisposable {
   #received: Buffer | undefined;
   #pending: PendingRequest | undefined;
 
-  /** @param url - such as `redis://127.0.0.1:6379` */
-  constructor(url: string, login: RedisLogin = findRedisLogin(url)) {
+  /**
+   * @param url - such as `redis://127.0.0.1:6379`
+   * @param setup - the commands that follow the login of each socket
+   */
+  constructor(
+    url: string,
+    login: RedisLogin = findRedisLogin(url),
+    setup: readonly (readonly string[])[] = [],
+  ) {
+    this.#setup = setup;
     this.#login = login;
     const { hostname, port } = new URL(url);
     const host = hostname.replace(/^\[|\]$/g, '');
@@ -63,11 +81,29 @@ export class Connection implements AsyncDisposable {
 
   /** Never rejects. @param deadlineNs - the timeout from now, including the time to connect */
   sendAndReadReply(args: readonly string[], deadlineNs: number): Promise<RequestResult> {
+    return this.#send(encodeCommand(args), NO_PIPELINE, deadlineNs);
+  }
+
+  /** Sends at least one command, without waiting between them. Returns a result for each. */
+  async sendPipeline(
+    commands: readonly (readonly string[])[],
+    deadlineNs: number,
+  ): Promise<readonly RequestResult[]> {
+    const replies: Reply[] = [];
+    const request = commands.map(encodeCommand).join('');
+    const last = await this.#send(request, { length: commands.length, replies }, deadlineNs);
+    return commands.map((_, i) => {
+      const reply = replies[i];
+      return reply === undefined ? last : { type: 'reply', reply };
+    });
+  }
+
+  #send(request: string, pipeline: Pipeline, deadlineNs: number): Promise<RequestResult> {
     assert(this.#pending === undefined, 'a request was sent while another was pending');
     const { promise, resolve } = Promise.withResolvers<RequestResult>();
     const onTimeout = (): void => this.#failPendingRequest('timed out waiting for a response');
     const timer = setTimeout(onTimeout, deadlineNs / MILLISECOND);
-    this.#pending = { request: encodeCommand(args), resolve, timer, isSent: false };
+    this.#pending = { request, resolve, timer, isSent: false, pipeline };
     if (this.#socket === undefined) this.#socket = this.#openSocket();
     else if (Connection.#unwritten.push(this) === 1) setImmediate(Connection.#writeAll);
     return promise;
@@ -96,7 +132,7 @@ export class Connection implements AsyncDisposable {
     const options = { ...this.#address, onread: { buffer: READ_BUFFER, callback } };
     const socket = (tls ? connectTls({ ...tls, ...options }) : connect(options)).setNoDelay(true);
     this.#isReady = false;
-    this.#loginCommands = listLoginCommands(this.#login);
+    this.#loginCommands = [...listLoginCommands(this.#login), ...this.#setup];
     this.#received = undefined;
     // Ignore events from a socket that has been discarded.
     const isCurrent = (): boolean => this.#socket === socket;
@@ -134,11 +170,19 @@ export class Connection implements AsyncDisposable {
   #receiveChunk(chunk: Buffer): void {
     if (this.#isReady && this.#pending?.isSent !== true)
       return this.#failPendingRequest('unsolicited response');
-    const received = this.#received === undefined ? chunk : Buffer.concat([this.#received, chunk]);
-    const frame = readReply(received);
+    const isShared = this.#received === undefined;
+    let received = this.#received === undefined ? chunk : Buffer.concat([this.#received, chunk]);
+    let frame = readReply(received);
+    const { length, replies } =
+      (this.#isReady ? this.#pending?.pipeline : undefined) ?? NO_PIPELINE;
+    while (typeof frame === 'object' && replies.length < length - 1) {
+      replies.push(frame.reply);
+      received = received.subarray(frame.bytes);
+      frame = readReply(received);
+    }
     this.#received = undefined;
     if (frame === undefined) {
-      this.#received = received === chunk ? Buffer.from(chunk) : received;
+      this.#received = isShared ? Buffer.from(received) : received;
       return;
     }
     if (frame === 'malformed') return this.#failPendingRequest('invalid Redis response');

@@ -2,17 +2,15 @@ import type {
   Footprint,
   LoadCost,
   Quota,
-  RunningServers,
   VolatileData,
   VolatileDataSearch,
 } from '../../contracts/footprint.ts';
 import { plural } from '../../lib/text.ts';
 import { BASIC_FOOTPRINT, extendFullStorePattern } from '../footprint.ts';
 import { isKeyOfAnyRun } from '../key-prefix.ts';
-import { requireAccess } from './access.ts';
-import { Connection } from './connection.ts';
-import { parseFields, parseInfo } from './probe.ts';
-import { isErrorReply, type Reply } from './reply.ts';
+import { parseFields } from './probe.ts';
+import { removeKeys } from './remove-keys.ts';
+import { Server } from './server.ts';
 import { SENTINEL_HELLO_CHANNEL } from './server-settings.ts';
 import type { RedisVariant } from './settings.ts';
 import { findRedisLogin } from './url.ts';
@@ -29,13 +27,14 @@ const LOAD_COST: LoadCost = {
   lagNs: 0,
 };
 
-/** One step of this size blocks a server for about a millisecond. */
-const SCAN_STEP_KEYS = '1000';
-
-/** @param endpoints - they all have the same database */
+/**
+ * @param endpoints - they all have the same database
+ * @param addDiscovered - adds the other servers of a Redis Cluster
+ */
 export function makeRedisFootprint(
   flavor: RedisVariant,
   endpoints: readonly string[] = [],
+  addDiscovered: (urls: readonly string[]) => readonly string[] = (urls) => urls,
 ): Footprint {
   const database = endpoints[0] === undefined ? 0 : findRedisLogin(endpoints[0]).database;
   return {
@@ -50,72 +49,14 @@ export function makeRedisFootprint(
       return undefined;
     },
     async readQuotas({ urls, timeoutNs }) {
-      const quotas = urls.map((url) => readMemoryLimit(url, timeoutNs).catch(() => undefined));
+      const quotas = addDiscovered(urls).map((url) =>
+        readMemoryLimit(url, timeoutNs).catch(() => undefined),
+      );
       return (await Promise.all(quotas)).filter((one) => one !== undefined);
     },
     fullStorePattern: extendFullStorePattern(/\bOOM command not allowed/),
     removeKeys: (servers, keyPrefix) => removeKeys(servers, keyPrefix, flavor === 'redlock'),
   };
-}
-
-class Server implements AsyncDisposable {
-  readonly host: string;
-  readonly database: number;
-  readonly #url: string;
-  readonly #connection: Connection;
-  readonly #timeoutNs: number;
-
-  constructor(url: string, timeoutNs: number) {
-    this.host = new URL(url).host;
-    this.database = findRedisLogin(url).database;
-    this.#url = url;
-    this.#connection = new Connection(url);
-    this.#timeoutNs = timeoutNs;
-  }
-
-  requireAccess(): Promise<Reply> {
-    return requireAccess(this.#url, this.#connection, this.#timeoutNs);
-  }
-
-  /** @throws if there is no reply */
-  async send(...args: readonly string[]): Promise<Reply> {
-    const result = await this.#connection.sendAndReadReply(args, this.#timeoutNs);
-    if (result.type === 'reply') return result.reply;
-    throw new Error(`${this.host}: ${result.error}`);
-  }
-
-  /** @throws if there is no reply, or if it is an error */
-  async require(...args: readonly string[]): Promise<Reply> {
-    const reply = await this.send(...args);
-    if (isErrorReply(reply)) throw new Error(`${this.host}: ${args[0]}: ${reply.refusal}`);
-    return reply;
-  }
-
-  async readInfo(...section: readonly string[]): Promise<Info> {
-    const text = await this.require('INFO', ...section);
-    return parseInfo(typeof text === 'string' ? text : '');
-  }
-
-  /** Yields the keys of the connection's database in steps, and an error if the server refuses `SCAN`. */
-  async *scan(pattern: string): AsyncGenerator<readonly string[] | Error> {
-    let cursor = '0';
-    do {
-      const reply = await this.send('SCAN', cursor, 'MATCH', pattern, 'COUNT', SCAN_STEP_KEYS);
-      const [next, keys]: readonly unknown[] = Array.isArray(reply) ? reply : [];
-      if (typeof next !== 'string' || !Array.isArray(keys)) {
-        yield new Error(
-          `${this.host}: SCAN: ${isErrorReply(reply) ? reply.refusal : 'invalid reply'}`,
-        );
-        return;
-      }
-      cursor = next;
-      yield keys.map(String);
-    } while (cursor !== '0');
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.#connection[Symbol.asyncDispose]();
-  }
 }
 
 async function findVolatileKeys(
@@ -212,31 +153,4 @@ async function readMemoryLimit(url: string, timeoutNs: number): Promise<Quota | 
     evicts: info.get('maxmemory_policy') !== 'noeviction',
     cost: LOAD_COST,
   };
-}
-
-/** @param areIndependent - true if every server has keys of its own, instead of those of a primary */
-async function removeKeys(
-  { urls, timeoutNs }: RunningServers,
-  keyPrefix: string,
-  areIndependent: boolean,
-): Promise<number> {
-  const counts: number[] = [];
-  let unreachable: unknown;
-  for (const url of urls) {
-    await using server = new Server(url, timeoutNs);
-    const info = await server
-      .requireAccess()
-      .then(() => server.readInfo())
-      .catch((error: unknown) => void (unreachable = error));
-    if (info?.get('role') !== 'master') continue;
-    let count = 0;
-    for await (const keys of server.scan(`${keyPrefix}*`)) {
-      if (keys instanceof Error) throw keys;
-      if (keys.length > 0) count += Number(await server.require('DEL', ...keys));
-    }
-    counts.push(count);
-  }
-  if (counts.length === 0 || (areIndependent && unreachable !== undefined))
-    throw unreachable ?? new Error('no endpoint is a primary');
-  return counts.reduce((sum, count) => sum + count);
 }

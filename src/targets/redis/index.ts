@@ -7,6 +7,7 @@ import type {
 import { makeVersionProvider } from '../install/versions.ts';
 import { connectTo } from './client.ts';
 import { SUPPORTED_FUNCTIONS } from './commands.ts';
+import { Deployment } from './deployment.ts';
 import { makeRedisFootprint } from './footprint.ts';
 import {
   announcedAddress,
@@ -23,6 +24,7 @@ import { sentinelFailoverNsMax, nodeRolesFor } from './sentinel.ts';
 import { readServerSettings } from './server-settings.ts';
 import { arrangeRedisServices } from './services.ts';
 import { findEffectiveFsync, makeRedisSettingsParser } from './settings.ts';
+import { readRedisTopology } from './topology.ts';
 import type { UnparsedSettingValues } from '../define-settings.ts';
 import { acceptRedisEndpoints } from './url.ts';
 
@@ -74,7 +76,15 @@ export function makeRedisTarget(
     readServerSettings: (request) => readServerSettings(flavor, request, isUserConfigured),
     dataFiles: ['appendonlydir/*.{aof,rdb}', '*.{aof,rdb}'],
     snapshots: { logPattern: /REPLICA sync: Finished with success/ },
-    footprint: makeRedisFootprint(flavor, endpoints),
+    footprint: makeRedisFootprint(
+      flavor,
+      endpoints,
+      (urls) => prober.deployment?.addDiscovered(urls) ?? urls,
+    ),
+    topology: {
+      read: readRedisTopology,
+      adopt: (topology, use) => void (prober.deployment = new Deployment(topology, use)),
+    },
     launch: (request) => launch(request, localNodeOptions(flavor, request)),
     ...(flavor === 'redis' && {
       versions: {
@@ -92,6 +102,9 @@ export function makeRedisTarget(
       if (hasFailover) for (const [address, node] of nodes) prober.registerNode(node, address);
     },
     probe: (url, timeoutNs) => prober.probe(url, timeoutNs),
-    connect: (url, options, urls = listed) => connectTo(url, options, config.wait, { urls, names }),
+    connect(url, options, urls = listed) {
+      const routing = { urls, names, ...prober.deployment?.routeClient(url, options) };
+      return connectTo(url, options, config.wait, routing);
+    },
   };
 }

@@ -2,6 +2,7 @@ import type { NodeStatus, ProbeFailure } from '../../contracts/target.ts';
 import { variableOf } from '../../lib/endpoint.ts';
 import { ProbeConnections } from '../endpoints/probe-connections.ts';
 import { Connection, makeRemainingTimeGetter } from './connection.ts';
+import type { Deployment } from './deployment.ts';
 import { isErrorReply, type Reply } from './reply.ts';
 import { findRedisLogin } from './url.ts';
 
@@ -26,6 +27,9 @@ export class RedisStatusProber {
     (url) => new Connection(url),
     (url) => variableOf(url) !== undefined || findRedisLogin(url).tls !== undefined,
   );
+
+  /** Set for the servers of `--endpoints`. */
+  deployment: Deployment | undefined;
 
   /** @param sentinels - the number of registered nodes that are Sentinels */
   constructor(sentinels = 0) {
@@ -57,8 +61,14 @@ export class RedisStatusProber {
       return { failure: 'the server requires a password, but the URL has none', isMistake: true };
     if (pong !== 'PONG') return isErrorReply(pong) ? { failure: pong.refusal } : undefined;
     const text = await send('INFO');
+    if (isErrorReply(text)) return this.deployment?.assumeStatus(url);
     if (typeof text !== 'string') return undefined;
     const info = parseInfo(text);
+    const isWritableReplica = info.get('slave_read_only') === '0';
+    this.deployment?.noticeRole(url, isWritableReplica);
+    // Gong's clients write to no replica of a running cluster.
+    const isReadOnly =
+      info.get('slave_read_only') === '1' || (isWritableReplica && this.deployment !== undefined);
     if (!info.has('role') && this.#names.size === 0)
       return {
         failure: 'the endpoint is a Sentinel, which holds no data; pass the servers instead',
@@ -72,7 +82,7 @@ export class RedisStatusProber {
     const evictedKeys = Number(info.get('evicted_keys')) || undefined;
     return {
       ...status,
-      ...(info.get('slave_read_only') === '1' && { isReadOnly: true }),
+      ...(isReadOnly && { isReadOnly }),
       pid,
       evictedKeys,
       version: info.get('valkey_version') ?? info.get('redis_version'),
@@ -141,7 +151,13 @@ export function parseFields(reply: Reply): ReplyFields {
 
 /** Parses the reply to `INFO`. */
 export function parseInfo(text: string): ReplyFields {
-  return parseFields(text.split('\r\n').flatMap((line) => `${line}:`.split(':', 2)));
+  // A value may have colons, as an IPv6 address does.
+  return new Map(
+    text.split('\r\n').map((line) => {
+      const at = line.indexOf(':');
+      return at === -1 ? [line, ''] : [line.slice(0, at), line.slice(at + 1)];
+    }),
+  );
 }
 
 /** Parses an array of replies with alternating names and values. */

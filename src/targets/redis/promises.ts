@@ -11,7 +11,7 @@ import {
 } from './settings.ts';
 import { limitLossTo } from '../unsynced-weakness.ts';
 
-/** Sources: the pages on replication, persistence and Sentinel in Redis's documentation. */
+/** Sources: the pages on replication, persistence, Sentinel and Cluster in Redis's documentation. */
 export function promisedConsistency(
   flavor: RedisVariant,
   context: PromiseContext,
@@ -25,7 +25,8 @@ export function promisedConsistency(
   ];
   const afterRestart = 'a primary that restarts may lose writes';
   const weaknesses = restartWeaknesses(flavor, context, loss, afterRestart);
-  if (sentinels > 0 || serverSettings?.[`${flavor}.hasSentinels`] === 'true') {
+  const hasSentinels = sentinels > 0 || serverSettings?.[`${flavor}.hasSentinels`] === 'true';
+  if (hasSentinels || context.hasReplicatedShards === true) {
     const note =
       wait === 0
         ? 'a deposed primary may still serve clients, and a failover loses its unreplicated writes'

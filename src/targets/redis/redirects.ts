@@ -1,97 +1,139 @@
 import { getOrCreate } from '../../lib/get-or-create.ts';
+import { formatAddress } from './cluster-nodes.ts';
+import type { ClusterMember } from './layout.ts';
 import { Connection, type RequestResult } from './connection.ts';
 import { isErrorReply } from './reply.ts';
-import { DEFAULT_PORT } from './url.ts';
+import type { SlotMap } from './slot-map.ts';
+import { slotOf } from './slots.ts';
+import { addressOfServer, findRedisLogin } from './url.ts';
 
 /** Nodes that disagree about the owner of a slot redirect in a circle. */
 const REDIRECTS_MAX = 5;
-const REDIRECT_PATTERN = /^(MOVED|ASK) \d+ \[?([\w.:-]*)\]?:(\d+)$/;
+const REDIRECT_PATTERN = /^(MOVED|ASK) (\d+) \[?([\w.:-]*)\]?:(\d+)$/;
 
 /** The nodes that a redirect may name, by their lower-case `HOST:PORT`. */
 export interface RedirectTargets {
   /** Undefined if any address is permitted. */
   readonly urls: ReadonlyMap<string, string> | undefined;
   readonly names: ReadonlyMap<string, string>;
+  /** If absent, each request goes to the client's own node first, so that a deposed primary keeps getting requests. */
+  readonly slots?: SlotMap | undefined;
+  /** Whether the client's own node may serve reads while it is a replica in a Redis Cluster. */
+  readonly sendsReadOnly?: boolean;
+}
+
+/** The connection to one server. */
+export interface Route {
+  readonly url: string;
+  readonly connection: Connection;
+  /** The name of the server, or else its address. Undefined for the client's own node. */
+  readonly servedBy: string | undefined;
 }
 
 export interface RoutedResult {
   readonly result: RequestResult;
-  /** The connection to the last server. */
-  readonly connection: Connection;
-  /** The name of that server, or else its address. Absent without a redirect. */
-  readonly servedBy?: string;
+  /** The route to the last server. */
+  readonly route: Route;
 }
 
 export function mapEndpointAddresses(urls: readonly string[]): ReadonlyMap<string, string> {
-  return new Map(
-    urls.map((url) => {
-      const { hostname, port } = new URL(url);
-      return [`${hostname.toLowerCase()}:${port || DEFAULT_PORT}`, url];
-    }),
-  );
+  return new Map(urls.map((url) => [addressOfServer(url), url]));
 }
 
 /**
- * Follows `MOVED` and `ASK` for one client. A server redirects instead of executing the command, so
- * this is no retry. No slot is cached, so that a node with an outdated view keeps receiving requests.
+ * Chooses the server for each request of one client, and follows `MOVED` and `ASK`. A server redirects
+ * instead of executing the command, so this is no retry.
  */
 export class RedirectFollower implements AsyncDisposable {
-  /** The connection to the client's own node. */
-  readonly home: Connection;
-  readonly #url: string;
+  readonly #home: Route;
+  /** After `READONLY`, a replica would run a script instead of redirecting it, so reads have their own connection. */
+  readonly #homeForReads: Route;
+  readonly #member: ClusterMember | undefined;
   readonly #targets: RedirectTargets;
-  readonly #connections: Map<string, Connection>;
+  readonly #routes: Map<string, Route>;
   #isClosed = false;
 
   constructor(url: string, targets: RedirectTargets) {
-    this.home = new Connection(url);
-    this.#url = url;
+    const login = findRedisLogin(url);
+    this.#home = { url, connection: new Connection(url, login), servedBy: undefined };
+    this.#homeForReads =
+      targets.sendsReadOnly === true
+        ? { ...this.#home, connection: new Connection(url, login, [['READONLY']]) }
+        : this.#home;
+    this.#member = targets.slots?.findMember(url);
     this.#targets = targets;
-    this.#connections = new Map([[url, this.home]]);
+    this.#routes = new Map([[url, this.#home]]);
   }
 
-  /** @param first - the result of the command on `home` */
+  /** @param isLocalRead - whether a replica could serve the request */
+  chooseRoute(key: string, isLocalRead: boolean): Route {
+    const own = isLocalRead ? this.#homeForReads : this.#home;
+    const owner = this.#targets.slots?.findOwner(slotOf(key));
+    if (owner === undefined || owner.url === own.url || this.#isClosed) return own;
+    const hasCopy = own !== this.#home && owner.shard === this.#member?.shard && owner.shard !== -1;
+    return hasCopy ? own : this.#routeTo(owner.url, owner.name);
+  }
+
+  /** Whether `follow` would send the command elsewhere. */
+  needsAnotherServer({ result, route }: RoutedResult): boolean {
+    if (result.type === 'never-sent') return route.servedBy !== undefined && !this.#isClosed;
+    return matchRedirect(result) !== null;
+  }
+
+  /** @param first - the result of the command on the route of `chooseRoute` */
   async follow(
     command: readonly string[],
-    first: RequestResult,
+    first: RoutedResult,
     leftNs: () => number,
   ): Promise<RoutedResult> {
-    let routed: RoutedResult = { result: first, connection: this.home };
-    for (let url = this.#url, count = 0; ; count++) {
-      const [text, kind, host = '', port] = matchRedirect(routed.result) ?? [];
+    let routed = first;
+    // A dead owner cannot name its successor.
+    if (first.result.type === 'never-sent') {
+      if (this.#isClosed || leftNs() === 0) return first;
+      const result = await this.#home.connection.sendAndReadReply(command, leftNs());
+      routed = { result, route: this.#home };
+    }
+    for (let count = 0; ; count++) {
+      const [text, kind, slot, host = '', port = ''] = matchRedirect(routed.result) ?? [];
       if (text === undefined) return routed;
       const refuse = (why: string): RoutedResult => ({
         result: { type: 'never-sent', error: `${text}: ${why}` },
-        connection: this.home,
+        route: this.#home,
       });
       if (count === REDIRECTS_MAX) return refuse('too many redirects');
       // An empty host stands for the host of the server that redirects.
-      const hostname = host.includes(':') ? `[${host}]` : host || new URL(url).hostname;
-      const address = `${hostname}:${port}`.toLowerCase();
-      const { urls, names } = this.#targets;
-      // SAFETY: a server that the user has not listed gets neither keys nor a password.
+      const address = formatAddress(host || new URL(routed.route.url).hostname, port);
+      const { urls, names, slots } = this.#targets;
+      // SAFETY: a server that neither the user nor the plan has listed gets no key and no password.
       const next = urls === undefined ? URL.parse(`tcp://${address}`)?.href : urls.get(address);
       if (next === undefined) return refuse('no node of the run has this address');
       if (this.#isClosed) return refuse('the client closed the connection');
-      url = next;
-      const connection = getOrCreate(this.#connections, next, () => new Connection(next));
+      const route = this.#routeTo(next, names.get(address) ?? address);
       if (kind === 'ASK') {
-        const asked = await connection.sendAndReadReply(['ASKING'], leftNs());
+        const asked = await route.connection.sendAndReadReply(['ASKING'], leftNs());
         if (asked.type !== 'reply') return refuse(asked.error);
         if (isErrorReply(asked.reply)) return refuse(asked.reply.refusal);
-      }
-      const result = await connection.sendAndReadReply(command, leftNs());
-      routed = { result, connection, servedBy: names.get(address) ?? address };
+      } else slots?.move(Number(slot), next);
+      routed = { result: await route.connection.sendAndReadReply(command, leftNs()), route };
     }
+  }
+
+  #routeTo(url: string, servedBy: string): Route {
+    return getOrCreate(this.#routes, url, () => ({
+      url,
+      connection: new Connection(url),
+      servedBy,
+    }));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
-    await Promise.all(this.#connections.values().map((one) => one[Symbol.asyncDispose]()));
+    const routes = new Set([this.#homeForReads, ...this.#routes.values()]);
+    await Promise.all(routes.values().map(({ connection }) => connection[Symbol.asyncDispose]()));
   }
 }
 
-export function matchRedirect(result: RequestResult): RegExpExecArray | null {
+function matchRedirect(result: RequestResult): RegExpExecArray | null {
   if (result.type !== 'reply' || !isErrorReply(result.reply)) return null;
   return REDIRECT_PATTERN.exec(result.reply.refusal);
 }

@@ -11,8 +11,8 @@ export function isErrorReply(reply: Reply): reply is ErrorReply {
 }
 
 const [CARRIAGE_RETURN, LINE_FEED, DIGIT_ZERO] = [0x0d, 0x0a, 0x30];
-/** No command used here returns more than an array of arrays. */
-const ARRAY_DEPTH_MAX = 2;
+/** No command used here returns more than `ROLE`, which lists each replica in an array of arrays. */
+const ARRAY_DEPTH_MAX = 3;
 
 /** A reply with its encoded length. */
 type ParsedReply = { readonly reply: Reply; readonly bytes: number } | 'malformed' | undefined;

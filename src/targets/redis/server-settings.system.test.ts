@@ -17,7 +17,7 @@ test.each([
   'a server that rejects CONFIG, given the settings %j, is assumed to have fsync=%s',
   async (explicitSettings, fsync) => {
     const refusal = '-ERR unknown command\r\n';
-    await using server = await startScriptedRawServer([refusal, refusal, refusal]);
+    await using server = await startScriptedRawServer(Array<string>(4).fill(refusal));
     const request = { ...REQUEST, explicitSettings, endpoints: [server.url] };
     expect(await readServerSettings('redis', request)).toMatchObject({ 'redis.fsync': fsync });
   },

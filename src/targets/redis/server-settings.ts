@@ -42,7 +42,10 @@ export async function readServerSettings(
   { endpoints, explicitSettings, timeoutNs }: ReadServerSettingsArgs,
   isStack = false,
 ): Promise<UnparsedSettingValues> {
-  const nodes = await Promise.all(endpoints.map((url) => readNodeConfig(url, timeoutNs)));
+  const mayLackInfo = !isStack && flavor !== 'redlock';
+  const nodes = await Promise.all(
+    endpoints.map((url) => readNodeConfig(url, timeoutNs, mayLackInfo)),
+  );
   const servers = nodes.filter((one) => 'hasSentinels' in one);
   const delaysMs = nodes.flatMap((one) => ('downAfterMs' in one ? one.downAfterMs : []));
   if (isStack && servers.some(({ isSharded }) => isSharded)) {
@@ -69,6 +72,7 @@ export async function readServerSettings(
 async function readNodeConfig(
   url: string,
   timeoutNs: number,
+  mayLackInfo: boolean,
 ): Promise<ServerConfig | SentinelConfig> {
   await using connection = new Connection(url);
   const leftNs = makeRemainingTimeGetter(timeoutNs);
@@ -77,7 +81,10 @@ async function readNodeConfig(
     if (result.type === 'reply') return result.reply;
     throw new Error(`${new URL(url).host}: ${result.error}`);
   };
-  const info = await requireAccess(url, connection, timeoutNs);
+  // A topology tells the user what Gong cannot see without `INFO`. Other runs depend on it.
+  const first = mayLackInfo ? ['PING'] : ['INFO', 'server'];
+  const reply = await requireAccess(url, connection, timeoutNs, first);
+  const info = mayLackInfo ? await request('INFO', 'server') : reply;
   const mode =
     typeof info === 'string' ? /^(?:redis|server)_mode:(\w+)/m.exec(info)?.[1] : undefined;
   if (mode === 'sentinel') {

@@ -1,5 +1,6 @@
 /** Reads a URL as `redis-cli -u` does. Its parameters have the names of that client's options, or of redis-py. */
 import { isIP } from 'node:net';
+import { checkServerIdentity } from 'node:tls';
 import type { AcceptedEndpoints } from '../../contracts/target.ts';
 import { entryOf, variableOf } from '../../lib/endpoint.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
@@ -59,6 +60,25 @@ export function acceptRedisEndpoints(urls: readonly string[]): AcceptedEndpoints
     urls: urls.map((url) => (variableOf(url) === undefined ? url : complete(url))),
     warnings: urls.flatMap((url) => findRedisLogin(url).warnings),
   };
+}
+
+/** Returns the lower-case `HOST:PORT` of a server, as a redirect names it. */
+export function addressOfServer(url: string): string {
+  const { hostname, port } = new URL(url);
+  return `${hostname.toLowerCase()}:${port || DEFAULT_PORT}`;
+}
+
+/** Returns the URL of another server, with the login and the TLS settings of the seed. */
+export function moveToAddress(seed: string, address: string): string {
+  const moved = seed.replace(/(?<=:\/\/)[^/?#]*/, () => address);
+  const { scheme, host, parameters } = parseEndpointUrl(seed);
+  const hasName = variableOf(seed) !== undefined || parameters.some(([name]) => name === 'sni');
+  const needsName = impliesTls(scheme) && isIP(host) === 0 && isIP(hostOf(moved)) !== 0;
+  return needsName && !hasName ? `${moved}${moved.includes('?') ? '&' : '?'}sni=${host}` : moved;
+}
+
+function hostOf(url: string): string {
+  return new URL(url).hostname.replaceAll(/^\[|\]$/g, '');
 }
 
 function readLogin(url: string): LoginWithWarnings {
@@ -127,12 +147,23 @@ function readTls(
     }),
   ].includes(true);
   const checksName = parameters.choose('ssl_check_hostname', BOOLEAN_CHOICES) ?? true;
-  const servername = parameters.read('sni') ?? parsed.host;
-  const setup = loadTls(url, {
+  // The URL in a variable is that of the seed, whereas `url` may name a discovered server.
+  const ownHost = parsed.host === '' ? '' : hostOf(url);
+  const stated = parameters.read('sni');
+  const servername = stated ?? (isIP(ownHost) === 0 ? ownHost : parsed.host);
+  const loaded = loadTls(url, {
     verification: isInsecure ? 'none' : checksName ? 'name' : 'chain',
     caFile: parameters.read('cacert', 'ssl_ca_certs'),
     certFile: parameters.read('cert', 'ssl_certfile'),
     keyFile: parameters.read('key', 'ssl_keyfile'),
   });
+  // A Cluster has one certificate for the seed's name, or one for each server.
+  const names = [...new Set([servername, stated ?? parsed.host, ownHost])];
+  const checkNames: typeof checkServerIdentity = (_, certificate) => {
+    const errors = names.map((name) => checkServerIdentity(name, certificate));
+    return errors.includes(undefined) ? undefined : errors[0];
+  };
+  const isAmbiguous = loaded.verifyIdentity && names.length > 1;
+  const setup = isAmbiguous ? { ...loaded, checkServerIdentity: checkNames } : loaded;
   return isIP(servername) === 0 ? { ...setup, servername } : setup;
 }

@@ -93,7 +93,10 @@ function deploy(servers: readonly FakeServer[], make = makeMariadbTarget) {
       const primary = primaryPort === undefined ? undefined : urlOf(primaryPort);
       const topology = await target.topology.read({ endpoints, primary, timeoutNs });
       // A worker process receives a copy.
-      target.topology.adopt(structuredClone(topology));
+      target.topology.adopt(structuredClone(topology), {
+        hasFaults: false,
+        allowsStaleReads: () => true,
+      });
       const connect = (port: number, model = 'register') =>
         target.connect(urlOf(port), { readMode: 'local', model, inSessions: false });
       return {
