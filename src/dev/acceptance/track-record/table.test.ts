@@ -15,7 +15,6 @@ test('a track-record row marks an unexpected result and excludes the operations 
   expect(buildRows([of], trials)[1]?.slice(2)).toEqual([
     'none',
     'nothing in 1,200 operations, 1 of 2: UNEXPECTED',
-    '10 to 15 s',
   ]);
 });
 

@@ -11,9 +11,9 @@ export function buildRows(
 ): readonly (readonly string[])[] {
   const rows = cases.map((of) => {
     const own = trials.filter((trial) => trial.of === of);
-    return [of.name, of.promise, formatFaults(of), formatFindings(own, of), formatTimeRange(own)];
+    return [of.name, of.promise, formatFaults(of), formatFindings(own, of)];
   });
-  return [['system, setting', 'guarantee', 'faults', 'found', 'time'], ...rows];
+  return [['system, setting', 'guarantee', 'faults', 'found'], ...rows];
 }
 
 function formatFaults({ flags }: TrackRecordCase): string {
@@ -27,11 +27,6 @@ function formatFindings(trials: readonly TrackRecordRun[], { finding }: TrackRec
   const what = finding?.name ?? `nothing in ${operations.toLocaleString('en')} operations`;
   const mark = expected.length === trials.length ? '' : ': UNEXPECTED';
   return `${what}, ${expected.length} of ${trials.length}${mark}`;
-}
-
-function formatTimeRange(trials: readonly TrackRecordRun[]): string {
-  const times = trials.map(({ seconds }) => Math.round(seconds));
-  return `${[...new Set([Math.min(...times), Math.max(...times)])].join(' to ')} s`;
 }
 
 /** Replaces the table in the page, and throws if the markers around it are missing. */
