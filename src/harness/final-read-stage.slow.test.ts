@@ -260,3 +260,34 @@ test('a table that vanishes with acknowledged writes is a violation, unless the 
   const unused = await runWithResponses(() => refuse('fail'), { target: VANISHING });
   expect(unused.findings).toEqual([]);
 });
+
+/** Runs on a store whose other nodes report that they are read-only, and refuse every operation. */
+function runOnPrimary(
+  workload: typeof queue,
+  isWritable: (node: string, isFinal: boolean) => boolean,
+): Promise<FakeRunResult> {
+  let isFinal = false;
+  const probe: Target['probe'] = async (url) =>
+    isWritable(url.replace('fake://', ''), isFinal)
+      ? { role: 'leader' }
+      : { role: 'follower', isReadOnly: true };
+  return runWithResponses(
+    ({ f, value }, { node, sinceFinalNs }) => {
+      isFinal = sinceFinalNs >= 0;
+      if (!isWritable(node, isFinal)) return { type: 'fail', error: 'read-only' };
+      return { type: 'ok', value: f === 'acquire' ? 1 : value };
+    },
+    { workload, target: { probe, hasLeader: false, protocol: undefined } },
+  );
+}
+
+test.each([queue, lock])('the final reads of $name skip read-only nodes', async (workload) => {
+  const run = await runOnPrimary(workload, (node) => node === 'n2');
+  expect(run.gateFailures.map(({ gate }) => gate)).not.toContain('final-reads');
+  expect(run.history.filter(({ type }) => type === 'fail')).toEqual([]);
+});
+
+test('a queue that has only read-only nodes in the end does not pass', async () => {
+  const run = await runOnPrimary(queue, (node, isFinal) => node === 'n2' && !isFinal);
+  expect(sentences(run)).toEqual([expect.stringContaining('no node served the final reads')]);
+});

@@ -47,9 +47,13 @@ export function validateAnswer(
   const served = { ...responder, ...(isRedirected === true && { isRedirected }) };
   if (isModulePath(model))
     return { ...readCustomResult(invocation, response, resultFunctions, bad), ...served };
-  const value = validateResultValue(invocation, response['value'], written, bad);
+  const { applied } = response;
+  const isDeclinedLock = applied === false && LOCK_FUNCTIONS.includes(invocation.f);
+  const result =
+    isDeclinedLock && response['value'] === undefined ? invocation.value : response['value'];
+  const value = validateResultValue(invocation, result, written, bad);
   // The transaction's condition did not hold.
-  if (invocation.f === 'txn' && response['applied'] === false) {
+  if (invocation.f === 'txn' && applied === false) {
     return isMultiKeyTransaction(invocation)
       ? { type: 'fail', error: 'not applied', ...responder }
       : { type, value, applied: false, ...served };
@@ -60,9 +64,7 @@ export function validateAnswer(
       ? findChangedStep(invocation.value, value)
       : undefined;
   if (problem !== undefined) throw bad(problem);
-  const { applied } = response;
-  if (applied === false && LOCK_FUNCTIONS.includes(invocation.f))
-    return { type, value, applied, ...served };
+  if (isDeclinedLock) return { type, value, applied, ...served };
   if (invocation.f !== 'cas') return { type, value, ...served };
   if (typeof applied !== 'boolean') throw bad('must include applied: true or applied: false');
   return { type, value, ...(applied ? {} : { applied }), ...served };

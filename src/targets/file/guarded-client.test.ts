@@ -333,3 +333,12 @@ test('a target file can report that its client was redirected', async () => {
   const answer = { type: 'ok', value: null, servedBy: 'n2', isRedirected: true } as const;
   expect(await invokeWithResult(answer)({ f: 'read', key: 'k', value: null })).toEqual(answer);
 });
+
+test.each([null, 500])('a declined acquire with the lease %o needs no value', async (value) => {
+  const refusing = invokeWithResult({ type: 'ok', applied: false });
+  expect(await refusing({ f: 'acquire', key: 'k', value })).toEqual({
+    type: 'ok',
+    value,
+    applied: false,
+  });
+});
