@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { deriveAllowance } from '../contracts/allowance.ts';
 import { rwRegister } from '../../workloads/register.ts';
 import { readClusterEvents, listFinalRoundsNs } from '../analysis/anomalies/cluster-events.ts';
 import { classifyEvents } from '../analysis/anomalies/testing/simulated-run.ts';
@@ -40,7 +41,8 @@ function run(
       return { ...client, invoke };
     };
     const target = { ...store.createFakeTarget(), connect };
-    return { target, audit, hasWeakReads, workload: rwRegister, durationNs: 3 * SECOND };
+    const allowance = deriveAllowance({ hasWeakReads, permissions: [] });
+    return { target, audit, allowance, workload: rwRegister, durationNs: 3 * SECOND };
   });
 }
 

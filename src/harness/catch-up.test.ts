@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { deriveAllowance } from '../contracts/allowance.ts';
 import { rwRegister } from '../../workloads/register.ts';
 import { visibility } from '../../workloads/visibility.ts';
 import { measureRunStaleness } from '../analysis/staleness/files/run-staleness.ts';
@@ -47,7 +48,7 @@ async function run(
         concurrency: defined(visibility.polling, 'no polling').countClients(nodes, 10),
         polling: { nodes, writesPerSecond: 10 },
       },
-      hasWeakReads: true,
+      allowance: deriveAllowance({ hasWeakReads: true, permissions: [] }),
       limits: { catchUpNs: 15 * SECOND },
       ...options,
     };

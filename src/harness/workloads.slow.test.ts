@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
+import { deriveAllowance } from '../contracts/allowance.ts';
 import { register, rwRegister } from '../../workloads/register.ts';
 import { listFinalRoundsNs, readClusterEvents } from '../analysis/anomalies/cluster-events.ts';
 import { classifyEvents } from '../analysis/anomalies/testing/simulated-run.ts';
@@ -125,7 +126,7 @@ test('a write that one workload misses does not end the audit of the other', asy
   const { a, b } = await run({
     plan: [planFault('partition:follower', 1, 1)],
     audit: AUDIT,
-    first: { hasWeakReads: true },
+    first: { allowance: deriveAllowance({ hasWeakReads: true, permissions: [] }) },
     flaw: (key, served, store) =>
       key === 'w1-k1000000000' || (key === 'w2-k1000000000' && wasRestarted(store))
         ? { type: 'ok', value: null }

@@ -1,5 +1,6 @@
 import { isStalenessMeasurable } from '../analysis/staleness/files/run-staleness.ts';
 import type { Threshold } from '../analysis/thresholds/threshold.ts';
+import type { Allowance } from '../contracts/allowance.ts';
 import { CATCH_UP_WAIT_NS } from '../harness/catch-up.ts';
 import type { ClientLoadSettings } from '../harness/controlled-load.ts';
 import type { RunTimeouts } from '../harness/run-options.ts';
@@ -24,13 +25,13 @@ interface LagMeasurementInput extends Pick<SystemUnderTest, 'replicasBehind'> {
   readonly workload: Workload;
   readonly isMeasurement: boolean;
   readonly thresholds: readonly Threshold[];
-  readonly hasWeakReads: boolean;
+  readonly allowance: Allowance;
 }
 
 /** Decides whether the keys of a run outlive the lag, and how long the run waits for its nodes to catch up. */
 export function planLagMeasurement(
   flags: RunFlags,
-  { workload, replicasBehind, thresholds, hasWeakReads, isMeasurement }: LagMeasurementInput,
+  { workload, replicasBehind, thresholds, allowance, isMeasurement }: LagMeasurementInput,
 ): {
   readonly load?: Pick<ClientLoadSettings, 'outlivesLag'>;
   readonly limits?: Partial<RunTimeouts>;
@@ -46,7 +47,8 @@ export function planLagMeasurement(
   const hasLimit = waitsNs.length > 0;
   const needsCatchUp = hasLimit || workload.polling !== undefined || replicasBehind.length > 0;
   // Compared runs must draw the same operations, whatever their lag.
-  const mayKeepKeys = hasWeakReads && !isMeasurement && flags.keyOps === DEFAULT_RUN_FLAGS.keyOps;
+  const mayKeepKeys =
+    allowance.hasWeakReads && !isMeasurement && flags.keyOps === DEFAULT_RUN_FLAGS.keyOps;
   return {
     ...(workload.hasPermanentKeys !== true &&
       (hasLimit || mayKeepKeys) && { load: { outlivesLag: hasLimit ? 'always' : 'steady' } }),

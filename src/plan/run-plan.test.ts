@@ -111,7 +111,7 @@ test.each([
 
 test('a declared proxy allows stale reads, and must be one of the nodes', async () => {
   expect(await read({ replicasBehind: 'n2', workload: 'visibility' })).toMatchObject({
-    hasWeakReads: true,
+    allowance: { hasWeakReads: true },
     model: 'lagging-register',
     promise: { note: 'replicas behind n2 serve reads' },
   });

@@ -120,9 +120,9 @@ describe('the servers of a stack', () => {
     const planned = await plan(async () => ({ 'mariadb.galera': 'false' }), 0, flags);
     const ofEndpoints = await adoptServerReportedSettings(planned);
     const ofStack = await adoptStackSettings(planned, cluster, signal);
-    expect(planned.workloads[0].hasWeakReads).toBe(false);
+    expect(planned.workloads[0].allowance.hasWeakReads).toBe(false);
     expect(ofStack?.workloads).toMatchObject([
-      { hasWeakReads: true, load: { outlivesLag: 'steady' } },
+      { allowance: { hasWeakReads: true }, load: { outlivesLag: 'steady' } },
     ]);
     expect([ofStack?.workloads, ofStack?.audit]).toEqual([
       ofEndpoints.workloads,

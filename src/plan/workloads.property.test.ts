@@ -71,7 +71,7 @@ test('a workload gets the same promise, model and read rules alone and in any po
         new Map(Array.from(alone, ([name, one]) => [name, withoutShare(one)])),
       );
       seen.lists++;
-      if (new Set(listed.map((one) => one.hasWeakReads)).size > 1) seen.mixedReads++;
+      if (new Set(listed.map((one) => one.allowance.hasWeakReads)).size > 1) seen.mixedReads++;
       if (new Set(listed.map((one) => JSON.stringify(one.promise))).size > 1) seen.mixedPromises++;
     },
   );

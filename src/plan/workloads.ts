@@ -1,6 +1,7 @@
 import type { IsolationLevel } from '../../checker/index.ts';
 import { needsOf } from '../analysis/checks/table.ts';
 import type { Threshold } from '../analysis/thresholds/threshold.ts';
+import type { Allowance } from '../contracts/allowance.ts';
 import type {
   ConnectOptions,
   ConsistencyPromise,
@@ -19,6 +20,7 @@ import {
   chooseWorkload,
   type WorkloadChoice,
 } from '../targets/workload-compatibility.ts';
+import { planAllowance } from './allowance.ts';
 import { documentedAnomalies, requireKnownFaults, selectModel } from './documented-anomalies.ts';
 import { readConvergenceLimits } from './flags/convergence-flags.ts';
 import { selectIsolationCheck, weakenGuaranteeForWorkload } from './flags/isolation-flag.ts';
@@ -47,7 +49,7 @@ export interface WorkloadPlan extends WorkloadChoice {
   readonly isolation: IsolationLevel | undefined;
   /** The anomalies that are tolerated at that level. */
   readonly allow: readonly string[] | undefined;
-  readonly hasWeakReads: boolean;
+  readonly allowance: Allowance;
   /** The workload's share of the clients and of the rate. */
   readonly load: ClientLoadSettings;
   readonly limits: Partial<RunTimeouts>;
@@ -148,8 +150,12 @@ function planWorkload(
   );
   requireKnownFaults(declared, system.target);
   const promise = weakenGuaranteeForWorkload(declared, workload);
-  const { hasWeakReads, weaknesses } = documentedAnomalies(promise, workload);
+  const documented = documentedAnomalies(promise, workload);
   const isolationCheck = selectIsolationCheck({ target, promise: declared, workload }, flags);
+  const known = inputs.known.filter(
+    (one) => one.target === target.name && coversWorkload(one, workload.name),
+  );
+  const allowance = planAllowance(documented, known, isolationCheck.isolation);
   const shards = pollShards(system, isLeaderRead(system) ? 'primaries' : 'all');
   const readNodes = shards?.flatMap(({ nodes }) => nodes).length ?? countReadNodes(system);
   const load = parseLoadFlags(flags, workload, system.nodes, readNodes);
@@ -165,20 +171,20 @@ function planWorkload(
     ...rules,
     workload,
     thresholds,
-    hasWeakReads,
+    allowance,
   });
   // A run that stopped at an excused violation would pass without its sanity checks and thresholds.
   const mayExcuse =
     (flags.allowDocumented === true &&
-      (readsSettingsAfterStart(system) || weaknesses.length > 0)) ||
-    inputs.known.some((one) => one.target === target.name && coversWorkload(one, workload.name));
+      (readsSettingsAfterStart(system) || documented.weaknesses.length > 0)) ||
+    known.length > 0;
   return {
     ...choice,
     ...isolationCheck,
     workload,
     promise,
     model: selectModel(workload, promise),
-    hasWeakReads,
+    allowance,
     load: {
       ...load,
       ...lag.load,
@@ -187,7 +193,7 @@ function planWorkload(
     limits: extendFinalReads(system.roundTrips, {
       ...rules.limits,
       // A target that admits stale reads gets more time to converge.
-      ...(hasWeakReads && { convergeNs: 3 * SECOND }),
+      ...(allowance.hasWeakReads && { convergeNs: 3 * SECOND }),
       ...lag.limits,
       // These workloads read every key at the end, and a longer run has more keys.
       ...((needs.spansKeys ?? needs.hasInvariants) && {

@@ -8,6 +8,7 @@ import {
   Table,
 } from '../../../checker/index.ts';
 import { failedRowsOfKey } from '../../../checker/internal.ts';
+import type { Allowance } from '../../contracts/allowance.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { readHistory } from '../histories/read.ts';
 import { AnalysisBudget, type AnalysisLimits, ReadAbortedError } from '../judge/analysis-budget.ts';
@@ -22,7 +23,7 @@ import { chooseFinalRound, listFinalRounds } from './convergence.ts';
 import { ClusterTimeline } from './diagnosis/cluster-timeline.ts';
 import { tallyFromCounterexample } from './diagnosis/from-verdict.ts';
 import { PatternMatcher } from './diagnosis/patterns.ts';
-import type { FaultDescription } from './excuses.ts';
+import type { Excuse, FaultDescription } from './excuses.ts';
 import { type AfterLeaderKillPredicate, makeLeaderKillPredicate } from './leader-kills.ts';
 import { isLinearizable, type SearchLimits } from './relaxation.ts';
 import { listIsolationViolations, classifyWithLostWrites } from './transactions.ts';
@@ -30,8 +31,9 @@ import { KeyViolationCollector, type ViolationGroup } from './violation.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 
 export interface ClassifyOptions extends AnalysisLimits {
-  /** Whether the target admits that its reads may be stale. */
+  /** Whether the target admits that its reads may be stale. A diagnosis must not depend on `--expect`. */
   readonly hasWeakReads: boolean;
+  readonly allowance: Allowance<Excuse>;
   /** The file with the model or the invariants, if the user has named one. */
   readonly checkFile?: string | undefined;
   /** See `ConsistencyPromise`. */

@@ -1,8 +1,9 @@
+import { allowsLoss, type Permission } from '../../contracts/allowance.ts';
 import { ANOMALY_KINDS, type AnomalyKind, type Weakness } from '../../contracts/anomaly.ts';
 import type { FaultIdentity } from '../../contracts/fault-record.ts';
 import type { AnomalyKindTally } from '../../results/anomalies.ts';
 import type { Diagnosis } from '../../results/diagnosis.ts';
-import type { KnownViolationsReport, KnownViolationEntry } from '../../results/expectations.ts';
+import type { KnownViolationsReport } from '../../results/expectations.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { summarizeDiagnoses } from './diagnosis/summarize.ts';
 import type { Declaration, ViolationGroup } from './violation.ts';
@@ -51,12 +52,8 @@ export function wasFaultInjected(
 }
 
 /** An `--expect` entry, a weakness or a `weaker` promise. */
-export interface Excuse
-  extends Pick<KnownViolationEntry, 'key' | 'f' | 'invariant'>, Omit<Weakness, 'allows'> {
-  readonly source: NonNullable<AnomalyKindTally['excusedBy']>;
+export interface Excuse extends Permission {
   readonly declaration: Declaration;
-  /** Undefined if any kind fits. */
-  readonly allows: readonly AnomalyKind[] | undefined;
 }
 
 export function toExcuse(declaration: Declaration): Excuse {
@@ -81,10 +78,6 @@ export function listExcuses({
 }: Pick<ExcuseContext, 'expectations' | 'weaknesses'>): readonly Excuse[] {
   const entries = expectations?.entries.flatMap((one) => (one.isExpired ? [] : one.expectation));
   return [...(entries ?? []), ...weaknesses].map(toExcuse);
-}
-
-export function allowsLoss({ allows }: Pick<Excuse, 'allows'>): boolean {
-  return allows?.includes('lost-write') ?? true;
 }
 
 /** Whether the violation has the key, the invariant and the function that the excuse names. */

@@ -1,3 +1,4 @@
+import { deriveAllowance } from '../../contracts/allowance.ts';
 import type { AnomalyKindTally } from '../../results/anomalies.ts';
 import type { Diagnosis } from '../../results/diagnosis.ts';
 import type { KnownViolationsReport } from '../../results/expectations.ts';
@@ -49,9 +50,11 @@ export async function assessViolations<Verdict extends JudgeVerdict | undefined>
       assessment: { anomalies: [], diagnoses: [], ...(applicable && { expectations: applicable }) },
     };
   const checkFile = isModulePath(model) ? model : undefined;
-  const run = await readRunEvidence(paths, { ...limits, ...reads, checkFile });
-  const { faults } = run;
   const excuses = listExcuses({ expectations: applicable, weaknesses });
+  const isolation = verdict.transactions?.isolation;
+  const allowance = deriveAllowance({ ...reads, permissions: excuses, isolation });
+  const run = await readRunEvidence(paths, { ...limits, ...reads, allowance, checkFile });
+  const { faults } = run;
   const recorded = { verdict, violations: await classifyVerdict(verdict, run) };
   // A violation is known only if the entries explain it without the promise.
   const entries = excuses.filter(({ source }) => source === 'expectation');

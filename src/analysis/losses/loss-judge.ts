@@ -1,10 +1,10 @@
 import { columnsOf, Cursor } from '../../../checker/index.ts';
+import { allowsLoss } from '../../contracts/allowance.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { LossCheck } from '../../results/excuses.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import type { RunEvidence } from '../anomalies/classify.ts';
 import {
-  allowsLoss,
   coversByKind,
   type Excuse,
   type ExpectedViolationContext,

@@ -32,7 +32,7 @@ const commandPid = Number((process.env['GONG_RECORD_PLANS_PID'] ??= String(proce
 const RUN_FIELDS = `seed settings readMode readFrom replicasBehind durationNs plantedBug
   extendsSparseLoad linesWaitMs checksSetup checksProtocol stopOnViolation stopsAtStall
   progressTimeoutNs failoverTimeoutNs`;
-const WORKLOAD_FIELDS = 'promise hasWeakReads isolation load limits stopOnViolation';
+const WORKLOAD_FIELDS = 'promise isolation load limits stopOnViolation';
 const MANIFEST_FIELDS = `cluster nodes workload workloads model isolation clientIsolation allow
   documented terms isSimultaneous rtt`;
 const LAUNCH_FIELDS = 'nodes spares hasDirectLinks filtersPackets hasFaults';
@@ -115,6 +115,7 @@ async function describePlan(run: HarnessOptions): Promise<PlanSections> {
     const { workload, judge, paths } = options;
     sections[`workload ${workload.name}`] = {
       ...pick(options, WORKLOAD_FIELDS),
+      hasWeakReads: options.allowance?.hasWeakReads,
       inSessions: workload.inSessions,
       check: 'settings' in judge ? judge.settings : undefined,
       requests: await listRequests(options),

@@ -83,7 +83,7 @@ export async function analyzeRun(
   const measured = evaluateThresholds(recorded, staleness, verdict);
   await attempt(saveMeasurements(measured, recorded, context));
 
-  const [{ target, clusterKind }, [{ workload, promise, hasWeakReads }]] = [
+  const [{ target, clusterKind }, [{ workload, promise, allowance }]] = [
     plan.system,
     plan.workloads,
   ];
@@ -102,7 +102,7 @@ export async function analyzeRun(
   if (shown !== undefined && shown !== verdict) await attempt(saveVerdict(shown, context));
   const excuses = decideExcuses(assessment ?? {}, honorsPromise);
   const hints = suggestReplicasFlag(
-    { clusterKind, plan: plan.faults.planned, hasWeakReads },
+    { clusterKind, plan: plan.faults.planned, hasWeakReads: allowance.hasWeakReads },
     assessment?.anomalies,
   );
   for (const hint of hints) sendNote(control, `note: ${hint}\n`);

@@ -3,6 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, test } from 'vitest';
+import { deriveAllowance } from '../../../contracts/allowance.ts';
 import { analyzeHistory } from '../../judge/analyze.ts';
 import { classifyVerdict } from '../../checks/index.ts';
 import { readRunEvidence } from '../classify.ts';
@@ -29,7 +30,8 @@ test('the example of a violation includes the compare-and-set that wrote the obs
   writeFileSync(cluster, '');
   const analysis = await analyzeHistory({ name: history, paths: [history] });
   if (analysis.type !== 'model') throw new Error('the history was checked for isolation');
-  const run = await readRunEvidence({ history, cluster }, { hasWeakReads: false });
+  const allowance = deriveAllowance({ hasWeakReads: false, permissions: [] });
+  const run = await readRunEvidence({ history, cluster }, { hasWeakReads: false, allowance });
   const violations = await classifyVerdict(analysis.verdict, run);
   const examples = violations.flatMap(({ tallies }) => tallies.map((tally) => tally.example()));
   expect(examples.map(({ operations }) => operations.map(({ line }) => line))).toEqual([
