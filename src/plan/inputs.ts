@@ -4,6 +4,7 @@ import { usageError } from '../lib/failure-message.ts';
 import type { RunFlags } from '../lib/options/values.ts';
 import type { UserError } from '../lib/user-error.ts';
 import type { KnownViolationEntry } from '../results/expectations.ts';
+import type { ClusterKind } from './cluster-kinds/kind.ts';
 import { type KnownViolationsFile, readKnownViolationsFile } from './expectations.ts';
 import { listRequestedFaults } from './faults/requested-faults.ts';
 import { parseDurationFlag } from './flags/flag-values.ts';
@@ -23,6 +24,8 @@ export interface PlanRequest {
   readonly topology?: Topology | undefined;
   /** The prefix of another process, whose keys this one uses. */
   readonly keyPrefix?: string | undefined;
+  /** Replaces the kind that the options select. */
+  readonly clusterKind?: ClusterKind | undefined;
 }
 
 /** Everything from which a plan is derived. Files and programs are loaded only for these inputs. */
@@ -45,11 +48,11 @@ export interface PlanInputs extends Pick<PlanRequest, 'reported' | 'topology'> {
 /** @throws UserError (`usage`) */
 export async function loadPlanInputs(
   flags: RunFlags,
-  { purpose = 'test', reported, topology, keyPrefix }: PlanRequest,
+  { purpose = 'test', reported, topology, ...given }: PlanRequest,
 ): Promise<PlanInputs> {
   const workloads = await loadRequestedWorkloads(flags);
   validateSuiteName(flags.suite);
-  const system = await loadSystem(flags, keyPrefix);
+  const system = await loadSystem(flags, given);
   const faults = listRequestedFaults(flags);
   return {
     flags,

@@ -47,22 +47,30 @@ export interface LoadedSystem extends FoundTarget {
 /**
  * Loads the target, and checks that it suits the cluster kind.
  *
- * @param sharedKeyPrefix - the prefix of another process, whose keys this one uses
+ * @param request - see `PlanRequest`
  * @throws UserError (`usage`)
  */
-export async function loadSystem(all: RunFlags, sharedKeyPrefix?: string): Promise<LoadedSystem> {
+export async function loadSystem(
+  all: RunFlags,
+  request: {
+    readonly keyPrefix?: string | undefined;
+    readonly clusterKind?: ClusterKind | undefined;
+  } = {},
+): Promise<LoadedSystem> {
   const flags = { ...all, set: all.set.filter((pair) => !isWorkloadSetting(pair)) };
   requireSupportedPlatform(flags);
   const listed = readEndpoints(flags);
-  const requested = await selectClusterKind(flags, listed);
+  const requested = request.clusterKind ?? (await selectClusterKind(flags, listed));
   const hookTimeoutNs = parseDurationFlag('--hook-timeout', flags.hookTimeout);
   const defect = parseDefectFlag(flags, requested);
   const found = await findTarget(flags, requested, createPlantedBugTarget(defect));
   const { target, isUserTarget } = found;
   const given = Object.fromEntries(flags.set.map(splitSetting));
   const accepted = listed && acceptEndpoints(found, listed, given);
-  const request = { endpoints: accepted?.urls, settings: given };
-  const endpoints = await resolveEndpoints(flags, target, request);
+  const endpoints = await resolveEndpoints(flags, target, {
+    endpoints: accepted?.urls,
+    settings: given,
+  });
   // Only the target can complete the endpoints, or find them in a kubeconfig file.
   const selected = endpoints === listed ? requested : await selectClusterKind(flags, endpoints);
   const clusterKind = adaptKindToTarget(selected, target);
@@ -86,7 +94,7 @@ export async function loadSystem(all: RunFlags, sharedKeyPrefix?: string): Promi
     namedSettings: Object.keys(given),
     replacedSettings: accepted?.replacedSettings ?? [],
     warnings: [...describeUntestedRelease(found, clusterKind), ...(accepted?.warnings ?? [])],
-    keyPrefix: sharedKeyPrefix ?? (mayHaveKeys ? `gong-${unique}-` : undefined),
+    keyPrefix: request.keyPrefix ?? (mayHaveKeys ? `gong-${unique}-` : undefined),
     hookTimeoutNs,
   };
 }

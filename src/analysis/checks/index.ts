@@ -15,6 +15,7 @@ import {
   type IsolationJudgeOptions,
   LiveIsolationJudge,
 } from '../judge/isolation/running-judge.ts';
+import { IsolationChecker } from '../judge/isolation/checker.ts';
 import { makeIsolationTask } from '../judge/isolation/verdict.ts';
 import type { LiveHistoryChecker } from '../judge/live-checker.ts';
 import { needsOf, WHOLE_HISTORY_CHECKS } from './table.ts';
@@ -25,26 +26,34 @@ import { judgeFile } from '../judge/judge.ts';
 /**
  * Starts checking the history of a run while it is written. `analyzeHistory` interprets the finished run
  * directory in the same way.
+ *
+ * @param options.usesThreads - if false, a built-in check runs in this thread, on the complete history
  */
 export function startRunJudge(
   path: string,
   run: RunCheckSettings & { readonly hasModel?: boolean; readonly hasOneKey?: boolean },
-  options: IsolationJudgeOptions,
+  options: IsolationJudgeOptions & { readonly usesThreads?: boolean },
 ): LiveHistoryChecker {
   const [mode, { model }] = [chooseRunModelOrIsolation(run), run];
-  if (mode.type === 'isolation')
-    return new LiveIsolationJudge(makeIsolationTask(path, model, mode), options);
+  const { isWatching, note, usesThreads = true } = options;
+  if (mode.type === 'isolation') {
+    const task = makeIsolationTask(path, model, mode);
+    return usesThreads
+      ? new LiveIsolationJudge(task, options)
+      : deferCheck((budget) => new IsolationChecker().judge({ ...task, ...budget }));
+  }
   const check = WHOLE_HISTORY_CHECKS.get(model);
-  const { isWatching, note } = options;
   const startModel = () => new BackgroundJudge({ path, model, isWatching, note });
   if (needsOf(run).hasInvariants === true)
     return new InvariantJudge(path, model, run.hasModel === true ? startModel() : undefined);
   if (check !== undefined)
     return deferCheck((limits) => judgeRunHistory({ ...check, model }, path, limits));
   // No key ends before the run does, so a live check would only hold every operation in memory.
-  if (run.hasOneKey !== true || isWatching) return startModel();
+  if (usesThreads && (run.hasOneKey !== true || isWatching)) return startModel();
+  const threads = usesThreads ? undefined : { threads: 0 };
   return deferCheck(
-    async (limits) => (await judgeFile(path, { ...limits, model, isHinting: false })).verdict,
+    async (limits) =>
+      (await judgeFile(path, { ...limits, model, threads, isHinting: false })).verdict,
   );
 }
 

@@ -74,7 +74,7 @@ export async function performRun(
   const { options, argv = ['run', ...optionsToArgs(options)], purpose, hooks = {} } = request;
   const flags = resolveRunFlags(request);
   const note = (text: string): void => sendNote(control, text);
-  const planned = await planRun(flags, { purpose });
+  const planned = await planRun(flags, { purpose, clusterKind: hooks.simulation?.clusterKind });
   const isShared = planned.workloads.length > 1;
   // Of several workloads, only those without known violations stop the run.
   const expected = await loadExpectFlagFile(
@@ -124,7 +124,7 @@ async function beginRun(
   await plan.system.clusterKind.requireAvailable?.();
   sendStart(control, INTERRUPT_MESSAGE);
   // The reports place the log lines of the nodes on the clock of the run by `startedAt`.
-  const [startedAt, clock] = [new Date(), systemClock()];
+  const [startedAt, clock] = [new Date(), hooks.simulation?.clock ?? systemClock()];
   const paths = await createRunDirWithManifest(plan, { ...inputs, startedAt });
   const view = hooks.view ?? makeRunView(control);
   view.note(text);

@@ -16,6 +16,8 @@ export interface WorkloadRecorderPorts {
   readonly clock: Clock;
   /** Prints a note, and adds it to the result of the run. */
   readonly note: (text: string) => void;
+  /** See `startRunJudge`. */
+  readonly usesThreads: boolean;
 }
 
 /** The only workload of a run has the run's own directory. */
@@ -89,7 +91,7 @@ export class WorkloadRecorder implements AsyncDisposable {
 
   #findChecker(): LiveHistoryChecker {
     const { model, isolation, allow, workload, stopOnViolation: isWatching } = this.#workload;
-    const { paths, clock, note } = this.#ports;
+    const { paths, clock, note, usesThreads } = this.#ports;
     const settings = {
       model,
       isolation,
@@ -100,7 +102,9 @@ export class WorkloadRecorder implements AsyncDisposable {
     };
     const limits = { memoryBytesMax: this.#run.rules.budget.memoryBytes, now: () => clock.now() };
     return getOrCreate(this.#checkers, JSON.stringify([settings, isWatching]), () =>
-      this.#owned.use(startRunJudge(paths.history, settings, { isWatching, note, ...limits })),
+      this.#owned.use(
+        startRunJudge(paths.history, settings, { isWatching, note, usesThreads, ...limits }),
+      ),
     );
   }
 }

@@ -6,6 +6,9 @@ const IDLE_EVENT_LOOP_TURNS_MAX = 20_000;
 /** The milliseconds to wait for file I/O before the work counts as stuck. A busy disk is slow. */
 const FILE_IO_WAIT_MS_MAX = 60_000;
 
+/** The names by which Node lists pending file operations and callbacks of this event loop turn. */
+const PENDING_WORK_PATTERN = /^(?:Immediate|FSReq|FileHandle|CloseReq)/;
+
 interface SleepingTask {
   readonly untilNs: number;
   readonly wake: () => void;
@@ -24,23 +27,36 @@ export class SimulatedClock implements Clock {
   async sleep(ns: number, signal?: AbortSignal): Promise<void> {
     if (ns <= 0 || signal?.aborted === true) return;
     await new Promise<void>((resolve) => {
-      const wake = (): void => {
+      const cancel = this.schedule(() => {
         signal?.removeEventListener('abort', abort);
         resolve();
-      };
-      const sleeper = { untilNs: this.#nowNs + ns, wake };
+      }, ns);
       const abort = (): void => {
-        this.#sleepers.splice(this.#sleepers.indexOf(sleeper), 1);
+        cancel();
         resolve();
       };
       signal?.addEventListener('abort', abort, { once: true });
-      const after = this.#sleepers.findIndex((one) => one.untilNs > sleeper.untilNs);
-      this.#sleepers.splice(after < 0 ? this.#sleepers.length : after, 0, sleeper);
     });
   }
 
-  /** Advances the clock until `work` settles. */
-  async drive<T>(work: Promise<T>): Promise<T> {
+  /** Returns a function that cancels the call. */
+  schedule(wake: () => void, delayNs: number): () => void {
+    const sleeper = { untilNs: this.#nowNs + delayNs, wake };
+    const after = this.#sleepers.findIndex((one) => one.untilNs > sleeper.untilNs);
+    this.#sleepers.splice(after < 0 ? this.#sleepers.length : after, 0, sleeper);
+    return () => {
+      const at = this.#sleepers.indexOf(sleeper);
+      if (at >= 0) this.#sleepers.splice(at, 1);
+    };
+  }
+
+  /**
+   * Advances the clock until `work` settles.
+   *
+   * @param isRepeatable - if true, the clock also stands still during the file operations and immediates
+   *   of the whole thread, so that their speed cannot change a history. No other clock may be driven then
+   */
+  async drive<T>(work: Promise<T>, { isRepeatable = false }: { isRepeatable?: boolean } = {}): Promise<T> {
     const state = { isDone: false };
     const end = (): void => {
       state.isDone = true;
@@ -49,6 +65,7 @@ export class SimulatedClock implements Clock {
     for (let idle = 0; idle < IDLE_EVENT_LOOP_TURNS_MAX + FILE_IO_WAIT_MS_MAX; idle++) {
       await (idle < IDLE_EVENT_LOOP_TURNS_MAX ? immediate() : timeout(1));
       if (state.isDone) return work;
+      if (isRepeatable && hasPendingWork()) continue;
       const next = this.#sleepers.shift();
       if (next === undefined) continue;
       idle = 0;
@@ -59,4 +76,8 @@ export class SimulatedClock implements Clock {
       'deadlock: the work is pending, but nothing is sleeping on the simulated clock',
     );
   }
+}
+
+function hasPendingWork(): boolean {
+  return process.getActiveResourcesInfo().some((name) => PENDING_WORK_PATTERN.test(name));
 }

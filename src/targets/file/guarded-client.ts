@@ -33,13 +33,13 @@ export class ContractCheckingClient implements Client {
    */
   async invoke(invocation: Invocation, deadlineNs: number): Promise<Completion> {
     this.#code.rethrowUncaughtError();
-    const endMs = performance.now() + deadlineNs / MILLISECOND;
+    const endMs = this.#code.timers.nowMs() + deadlineNs / MILLISECOND;
     if (this.#client === undefined) {
       const refused = await this.#openConnection(endMs);
       if (refused !== undefined) return refused;
     }
     const client = this.#client;
-    const leftMs = endMs - performance.now();
+    const leftMs = endMs - this.#code.timers.nowMs();
     if (client === undefined || leftMs <= 0)
       return { type: 'fail', error: 'timed out while connecting' };
     const hasTurned = makeEventLoopTurnDetector();
@@ -88,7 +88,7 @@ export class ContractCheckingClient implements Client {
     }
     let client: unknown;
     try {
-      const limitMs = endMs - performance.now() + DEADLINE_GRACE_MS;
+      const limitMs = endMs - this.#code.timers.nowMs() + DEADLINE_GRACE_MS;
       client = await this.#code.runWithTimeout(limitMs, () => opening);
     } catch (error) {
       if (error instanceof UserCodeTimeoutError) closeLateConnection(this.#code, opening);

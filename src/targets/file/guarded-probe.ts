@@ -45,7 +45,7 @@ export async function probeNodeStatus(
 ): Promise<NodeStatus | ProbeFailure | undefined> {
   code.rethrowUncaughtError();
   const rejections: string[] = [];
-  const startMs = performance.now();
+  const startMs = code.timers.nowMs();
   let result: NodeStatus | ProbeFailure | undefined;
   try {
     const status: unknown = await responseListener.run(
@@ -64,7 +64,7 @@ export async function probeNodeStatus(
       return { failure: 'the probe timed out', isTimeout: true };
     const failure = `the probe failed: ${formatError(error)}`;
     // Libraries report their own timeouts in many ways, but only after the time is over.
-    const isTimeout = performance.now() - startMs >= (TIMEOUT_SHARE * timeoutNs) / MILLISECOND;
+    const isTimeout = code.timers.nowMs() - startMs >= (TIMEOUT_SHARE * timeoutNs) / MILLISECOND;
     result = {
       failure,
       ...(isProgrammingError(error) && { isMistake: true }),

@@ -57,6 +57,12 @@ export async function loadTargetFile(
   moduleScope?: string,
 ): Promise<LoadedTarget> {
   const { exported, code } = await loadUserExport(specifier, 'target', moduleScope);
+  return adaptTargetDefinition(exported, code);
+}
+
+/** Turns the export of a target file into a target. @throws UserError (`usage`, GONG-E143) */
+export function adaptTargetDefinition(exported: unknown, code: UserCodeBoundary): LoadedTarget {
+  const { file: specifier } = code;
   const definition = validateTargetDefinition(specifier, exported);
   const name = path.basename(specifier).replace(/\.[a-z]+$/i, '');
   const target = wrapWithContractChecks(definition, { code, name });

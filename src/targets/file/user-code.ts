@@ -12,6 +12,21 @@ export class UserCodeTimeoutError extends Error {
   override readonly name = 'TimeoutError';
 }
 
+/** The time in which the limits of a file's code run. */
+export interface UserCodeTimers {
+  nowMs(): number;
+  /** Returns a function that cancels the call. */
+  schedule(act: () => void, delayMs: number): () => void;
+}
+
+const SYSTEM_TIMERS: UserCodeTimers = {
+  nowMs: () => performance.now(),
+  schedule(act, delayMs) {
+    const timer = setTimeout(act, delayMs);
+    return () => clearTimeout(timer);
+  },
+};
+
 /** Identifies the target file whose code is running, including its timers and callbacks. */
 const currentUserCode = new AsyncLocalStorage<UserCodeBoundary>();
 
@@ -22,12 +37,14 @@ const currentUserCode = new AsyncLocalStorage<UserCodeBoundary>();
 export class UserCodeBoundary {
   /** The path as the user passed it. */
   readonly file: string;
+  readonly timers: UserCodeTimers;
   readonly #moduleScope: string | undefined;
   /** The first uncaught error, which is rethrown by the next probe or operation. */
   #uncaughtError: UserError | undefined;
   readonly #diversions = new Set<UserCodeBoundary>();
 
-  constructor(file: string, moduleScope?: string) {
+  constructor(file: string, moduleScope?: string, timers: UserCodeTimers = SYSTEM_TIMERS) {
+    this.timers = timers;
     this.#moduleScope = moduleScope;
     this.file = file;
   }
@@ -61,11 +78,11 @@ export class UserCodeBoundary {
     const expire = (): void => {
       const moreMs = (excusedMs?.() ?? 0) - grantedMs;
       grantedMs += moreMs;
-      if (moreMs > 0) timer = setTimeout(expire, moreMs);
+      if (moreMs > 0) cancel = this.timers.schedule(expire, moreMs);
       else limit.reject(new UserCodeTimeoutError(`timed out after ${Math.round(limitMs)} ms`));
     };
     // The timer also keeps the process alive while `act` waits forever.
-    let timer = setTimeout(expire, limitMs);
+    let cancel = this.timers.schedule(expire, limitMs);
     using _listener =
       signal &&
       addAbortListener(signal, () => limit.reject(new UserCodeTimeoutError('interrupted')));
@@ -73,7 +90,7 @@ export class UserCodeBoundary {
       const acting = this.run(async () => act());
       return await Promise.race([acting, limit.promise]);
     } finally {
-      clearTimeout(timer);
+      cancel();
     }
   }
 
@@ -82,7 +99,7 @@ export class UserCodeBoundary {
    * uncaught errors of this boundary, because the file's clients may share connections.
    */
   divertErrors(): { readonly boundary: UserCodeBoundary; readonly end: () => void } {
-    const boundary = new UserCodeBoundary(this.file, this.#moduleScope);
+    const boundary = new UserCodeBoundary(this.file, this.#moduleScope, this.timers);
     this.#diversions.add(boundary);
     return { boundary, end: () => void this.#diversions.delete(boundary) };
   }

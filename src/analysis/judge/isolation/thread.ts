@@ -1,115 +1,12 @@
 // The worker thread that checks the transactions of a run.
-import { stat } from 'node:fs/promises';
-import { streamHistoryEvents } from '../../histories/events.ts';
-import { RewindableHistoryInput } from '../../histories/input.ts';
-import { readTransactions } from '../../histories/transactions.ts';
-import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
-import type { JudgeVerdict } from '../../../results/verdict.ts';
 import { WorkerRequestServer } from '../../../lib/threads/host.ts';
-import { AnalysisBudget, type StopReason } from '../analysis-budget.ts';
-import { BankIsolationChecker } from './balances.ts';
-import { wholeHistoryBytesMax } from './capacity.ts';
-import { checkIsolationLevels } from './decide.ts';
-import { EpochChecker } from './epochs.ts';
+import { IsolationChecker } from './checker.ts';
 import type { IsolationThreadProtocol } from './judge.ts';
-import { isolationVerdict, partialVerdict } from './verdict.ts';
-
-type IsolationRequest = IsolationThreadProtocol['question'];
-
-/** The time for one epoch while the history grows. An undecided epoch is tried again at the end. */
-const LIVE_EPOCH_BUDGET_NS = 10 * SECOND;
 
 const host = new WorkerRequestServer<IsolationThreadProtocol>();
-const now = (): number => Math.round(performance.now() * MILLISECOND);
-
-/** Keeps the results of the epochs between the requests of a run. */
-let epochs: EpochChecker | undefined;
-const liveChecksEnded = new AbortController();
+const checker = new IsolationChecker((counts) => host.reportProgress(counts));
 
 host.serve(
-  async (task) => {
-    if (task.by === 'balances') return judgeBalances(task);
-    const allowance = new AnalysisBudget({ ...task, isMemoryShared: true });
-    if (task.live !== undefined) return judgeGrowingEpochs(task, allowance);
-    return (await judgeEpochs(task, allowance)) ?? judgeDependencyGraph(task, allowance);
-  },
-  () => liveChecksEnded.abort(),
+  (task) => checker.judge(task),
+  () => checker.endLiveChecks(),
 );
-
-async function judgeGrowingEpochs(
-  task: IsolationRequest,
-  allowance: AnalysisBudget,
-): Promise<JudgeVerdict> {
-  const begin = now();
-  const { signal } = liveChecksEnded;
-  const limits = { ...task, budgetNs: LIVE_EPOCH_BUDGET_NS, freeReadNs: 0, signal };
-  epochs ??= new EpochChecker(task);
-  await epochs.scan(allowance, () => signal.aborted);
-  const read = now();
-  const makeBudget = () => new AnalysisBudget({ ...limits, isMemoryShared: true });
-  await epochs.checkChanged(task.live === 'all-epochs', makeBudget);
-  return epochs.buildVerdict({ readNs: read - begin, elapsedNs: now() - read });
-}
-
-/** Returns undefined if the history has no epochs, or if it can be checked as a whole. */
-async function judgeEpochs(
-  task: IsolationRequest,
-  allowance: AnalysisBudget,
-): Promise<JudgeVerdict | undefined> {
-  const begin = now();
-  const size = (await stat(task.path).catch(() => undefined))?.size ?? 0;
-  const fits = size <= wholeHistoryBytesMax(task.model, task.memoryBytesMax);
-  if (epochs === undefined && fits) return undefined;
-  epochs ??= new EpochChecker(task);
-  // Half of the time remains, so that at least the first epochs of a long file are checked.
-  const isOver = (): boolean => allowance.leftNs <= task.budgetNs / 2;
-  if (!(await epochs.scan(allowance, isOver))) return undefined;
-  allowance.recordReadTime();
-  const read = now();
-  const { completed, crashed, failed } = epochs.buildVerdict({ readNs: 0, elapsedNs: 0 });
-  host.reportProgress({ completed, crashed, failed });
-  await epochs.checkRemaining(allowance);
-  return epochs.buildVerdict({ readNs: read - begin, elapsedNs: now() - read });
-}
-
-async function judgeBalances(task: IsolationRequest): Promise<JudgeVerdict> {
-  const begin = now();
-  const check = new BankIsolationChecker();
-  const allowance = new AnalysisBudget({ ...task, isMemoryShared: true });
-  for await (const events of streamHistoryEvents(task.path)) {
-    for (const event of events) check.addEvent(event);
-    const reason = allowance.findStopReason();
-    if (reason === undefined) continue;
-    return partialVerdict(task, check.finish(task), { elapsedNs: now() - begin, reason });
-  }
-  return isolationVerdict(task, check.finish(task), { elapsedNs: now() - begin });
-}
-
-/** Checks the longest prefix that fits in memory; its anomalies are also the history's. */
-async function judgeDependencyGraph(
-  task: IsolationRequest,
-  allowance: AnalysisBudget,
-): Promise<JudgeVerdict> {
-  const begin = now();
-  const bytesMax = wholeHistoryBytesMax(task.model, task.memoryBytesMax);
-  const full = new AbortController();
-  await using input = await RewindableHistoryInput.open(task.path);
-  const { history, isTorn, isWhole } = await readTransactions(input, {
-    signal: full.signal,
-    onRead({ position }) {
-      const reason = position > bytesMax ? 'memory' : allowance.findStopReason();
-      if (reason !== undefined) full.abort(reason);
-    },
-  });
-  allowance.recordReadTime();
-  const read = now();
-  const outcomes = [0, 0, 0];
-  for (const outcome of history.outcome) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
-  const [completed = 0, crashed = 0, failed = 0] = outcomes;
-  host.reportProgress({ completed, crashed, failed });
-  const { result } = await checkIsolationLevels(task.path, history, task, allowance);
-  const times = { readNs: read - begin, elapsedNs: now() - read };
-  return isWhole
-    ? isolationVerdict(task, result, { ...times, torn: isTorn })
-    : partialVerdict(task, result, { ...times, reason: full.signal.reason as StopReason });
-}
