@@ -1,11 +1,13 @@
 import type {
   NextOperationRequest,
   Generator,
+  PairRole,
   Workload,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
 import { invokeInstruction } from './generator/base.ts';
+import { OperationChooser } from './generator/mix.ts';
 import { LARGE_SHARE_SETTING, READ_SHARE_SETTING } from './keys.ts';
 import {
   ValueGenerator,
@@ -82,11 +84,24 @@ export const churn: Workload = {
       const { key, values } = defined(registers[at], 'the register does not exist');
       return { f: 'write', key, value: values.draw() };
     };
+    const pairs = new OperationChooser([readShare, 1 - readShare], [false, true], random);
+    let shared = 0;
+    /** Draws an operation on the hot register that both operations of the pair use. */
+    const drawPaired = (pair: PairRole) => {
+      if (!pair.isSecond)
+        shared = random.integer(0, Math.min(HOT_REGISTER_COUNT, registers.length) - 1);
+      const { key, values } = defined(registers[shared], 'the register does not exist');
+      return pairs.choose(pair) === 0
+        ? readInvocation(key)
+        : { f: 'write', key, value: values.draw() };
+    };
+    const draw = (request: NextOperationRequest) => {
+      if (registers.length === 0) return write();
+      if (request.pair !== undefined) return drawPaired(request.pair);
+      return random.float() < readShare ? read(request) : write();
+    };
     return {
-      next: (request) =>
-        invokeInstruction(
-          registers.length > 0 && random.float() < readShare ? read(request) : write(),
-        ),
+      next: (request) => invokeInstruction(draw(request)),
       finalReads: () => registers.map(({ key }) => readInvocation(key)),
       takeFinishedKeys: () => [],
     };

@@ -1,6 +1,6 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { Workload } from '../src/contracts/workload.ts';
-import { mixTwoOperationKinds } from './generator/mix.ts';
+import { mixReadsAndChanges } from './generator/mix.ts';
 import { KEY_COUNT_SETTING, makeIndependentKeyGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { readInvocation, finalRead } from './register-keys.ts';
 import { settingValue } from './settings.ts';
@@ -32,7 +32,7 @@ export const counter: Workload = {
       source: (key) => {
         const by = random.pick(INCREMENT_AMOUNTS);
         const increment = (): Invocation => ({ f: 'incr', key, value: by });
-        return mixTwoOperationKinds(readShare, () => readInvocation(key), increment, random);
+        return mixReadsAndChanges(readShare, () => readInvocation(key), increment, random);
       },
       finalReadsFor: finalRead,
     });

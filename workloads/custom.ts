@@ -5,7 +5,7 @@ import type { Workload, WorkloadSetting } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
 import { makeRandom } from '../src/lib/prng.ts';
 import { invokeInstruction } from './generator/base.ts';
-import { pickWeighted, sum } from './generator/weighted.ts';
+import { OperationChooser } from './generator/mix.ts';
 import { KeyRecords } from './key-records.ts';
 import { KEY_COUNT_SETTING, makeIndependentKeyGenerator } from './keys.ts';
 import type { ModelTraits } from './model-traits.ts';
@@ -107,24 +107,27 @@ export function buildCustomWorkload(
     }),
     generator(options, random) {
       const shares = weightSettings.map((one) => settingValue(options, one));
-      const total = sum(shares);
+      const isChange = functions.map((f) => mutations.has(f));
       const records = new KeyRecords();
       const keyed = makeIndependentKeyGenerator(options, random, {
-        source: (key) => ({
-          next(request) {
-            const f = defined(functions[pickWeighted(shares, total, random)], 'no function');
-            const value = drawInput(f, {
-              random,
-              client: request.client,
-              get operations() {
-                return records.list(key);
-              },
-            });
-            const invocation = { f, key, value };
-            records.recordStart(invocation, request);
-            return invokeInstruction(invocation);
-          },
-        }),
+        source(key) {
+          const chooser = new OperationChooser(shares, isChange, random);
+          return {
+            next(request) {
+              const f = defined(functions[chooser.choose(request.pair)], 'no function');
+              const value = drawInput(f, {
+                random,
+                client: request.client,
+                get operations() {
+                  return records.list(key);
+                },
+              });
+              const invocation = { f, key, value };
+              records.recordStart(invocation, request);
+              return invokeInstruction(invocation);
+            },
+          };
+        },
         finalReadsFor,
         ...(unresolvedMax !== undefined && { unresolvedMax }),
         ...(model === undefined && {

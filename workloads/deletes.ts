@@ -41,7 +41,7 @@ function makeDeleteWorkload(
           const values = new ValueGenerator(options, random);
           return mixByWeight(
             [
-              [readShare, () => get(key)],
+              [readShare, () => get(key), 'read'],
               [(1 - readShare) * (1 - DELETE_FRACTION), () => put(key, values.draw())],
               [(1 - readShare) * DELETE_FRACTION, () => remove(key)],
             ],

@@ -1,7 +1,7 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { Workload, WorkloadSetting } from '../src/contracts/workload.ts';
 import { limitOperations } from './generator/base.ts';
-import { mixTwoOperationKinds } from './generator/mix.ts';
+import { mixReadsAndChanges } from './generator/mix.ts';
 import {
   KEY_COUNT_SETTING,
   LARGE_SHARE_SETTING,
@@ -60,7 +60,7 @@ export function makeGrowOnlyWorkload({ put, read, ...named }: GrowOnlyWorkloadSp
         source: (key) => {
           let next = 0;
           const add = (): Invocation => ({ f: put, key, value: next++ });
-          const all = mixTwoOperationKinds(readShare, () => readAll(key), add, random);
+          const all = mixReadsAndChanges(readShare, () => readAll(key), add, random);
           return limitOperations(operations, all);
         },
         finalReadsFor,

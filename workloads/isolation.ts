@@ -4,6 +4,7 @@ import type {
   ReadOrWriteEffect,
   Generator,
   KeyEpochs,
+  PairRole,
   Workload,
   WorkloadOptions,
   WorkloadSetting,
@@ -44,6 +45,8 @@ const TXN_LENGTH_SETTING: WorkloadSetting = {
   max: 32,
   isWhole: true,
 };
+
+const PAIR_DRAWS_MAX = 64;
 
 /** One read or write in a transaction. A slot refers to one of the active keys. */
 export interface KeyAccess {
@@ -86,8 +89,12 @@ function makeIsolationWorkload({ draw, settings, ...named }: IsolationWorkloadSp
     finalReadsFor: (key) => [readAllKeysTxn([key])],
     generator(options, random): Generator {
       const keys = new RotatingKeyTxnBuilder(writeKind, options);
+      let previous: readonly KeyAccess[] = [];
       return {
-        next: () => ({ type: 'invoke', invocation: keys.buildTransaction(draw(options, random)) }),
+        next({ pair }) {
+          previous = drawForRole(() => draw(options, random), pair, previous);
+          return { type: 'invoke', invocation: keys.buildTransaction(previous) };
+        },
         finalReads: () => keys.listReads(),
         // Transactions connect the keys, so no key can be checked alone.
         takeFinishedKeys: () => [],
@@ -95,6 +102,24 @@ function makeIsolationWorkload({ draw, settings, ...named }: IsolationWorkloadSp
       };
     },
   };
+}
+
+/** Draws until a transaction suits its role, so that a pair keeps the shapes of its workload. */
+function drawForRole(
+  draw: () => readonly KeyAccess[],
+  pair: PairRole | undefined,
+  previous: readonly KeyAccess[],
+): readonly KeyAccess[] {
+  if (pair === undefined) return draw();
+  const conflicts = ({ type, slot }: KeyAccess): boolean =>
+    previous.some((one) => one.slot === slot && (one.type === 'write' || type === 'write'));
+  for (let i = 0; i < PAIR_DRAWS_MAX; i++) {
+    const accesses = draw();
+    if (pair.isRace && accesses.every(({ type }) => type === 'read')) continue;
+    if (!pair.isSecond || accesses.some(conflicts)) return accesses;
+  }
+  // With many keys, a conflict is too rare to be drawn.
+  return pair.isSecond ? previous : draw();
 }
 
 function effectOfMicroOp([kind, key, value]: MicroOp): ReadOrWriteEffect {

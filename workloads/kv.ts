@@ -86,22 +86,37 @@ function keyOperationSource(
   const text = (letter: string): string => `${letter}${numbers.draw()} `;
   // Appends make values unpredictable, so a CAS expects one that was seen recently.
   const seen: Json[] = [null];
-  const draws: Readonly<Record<keyof typeof APPEND_KEY_WRITE_MIX, () => Invocation>> = {
+  /** The value after the last response. Two CAS race only if they expect the current value. */
+  let current: Json = null;
+  const draws: Readonly<Record<keyof typeof APPEND_KEY_WRITE_MIX, WeightedOperation[1]>> = {
     put: () => ({ f: 'put', key, value: text('p') }),
     append: () => ({ f: 'append', key, value: text('a') }),
-    cas: () => ({ f: 'cas', key, value: [seen.at(-1) ?? null, text('c')] }),
+    cas: (pair) => ({
+      f: 'cas',
+      key,
+      value: [pair?.isRace === true ? current : (seen.at(-1) ?? null), text('c')],
+    }),
     delete: () => ({ f: 'delete', key, value: null }),
   };
   const writes = Object.entries(isAppended ? APPEND_KEY_WRITE_MIX : PLAIN_KEY_WRITE_MIX).map(
     ([f, share]): WeightedOperation => [(1 - readShare) * share, draws[f as keyof typeof draws]],
   );
   return {
-    ...mixByWeight([[readShare, () => getInvocation(key)], ...writes], random),
+    ...mixByWeight([[readShare, () => getInvocation(key), 'read'], ...writes], random),
     onCompletion(_, invocation, completion) {
       if (invocation.key !== key || completion.type !== 'ok') return;
+      if (completion.applied !== false)
+        current = findValueAfter(current, invocation, completion.value);
       if (invocation.f === 'get') seen.push(completion.value);
       if (invocation.f === 'put') seen.push(invocation.value);
       if (seen.length > CAS_CANDIDATES_MAX) seen.shift();
     },
   };
+}
+
+function findValueAfter(before: Json, { f, value }: Invocation, result: Json): Json {
+  if (f === 'get') return result;
+  if (f === 'append' && typeof value === 'string')
+    return (typeof before === 'string' ? before : '') + value;
+  return Array.isArray(value) ? ((value as readonly Json[])[1] ?? null) : value;
 }

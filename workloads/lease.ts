@@ -51,8 +51,9 @@ export const lease: Workload = {
     let [turn, dueNs] = [0, 0];
     let unread = locks;
     return {
-      next({ nowNs }) {
+      next({ nowNs, pair }) {
         if (nowNs < dueNs) return { type: 'wait', untilNs: dueNs, orCompletion: false };
+        if (pair?.isSecond === false) turn += turn % 2;
         const invocation = locks[Math.floor(turn++ / 2) % locks.length] ?? acquireNewLock();
         // The two requests of a pair compete for one lock.
         if (turn % 2 === 0) dueNs = nowNs + POLL_INTERVAL_NS / locks.length;

@@ -4,6 +4,7 @@ import type {
   NextOperationRequest,
   GeneratorDecision,
   OperationSource,
+  PairRole,
   Workload,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
@@ -37,6 +38,8 @@ const OLD_TOKEN_PROBABILITY = 0.15;
 const RECENT_TOKENS_MAX = 4;
 /** A non-expiring lock with no known holder is lost after this many failed acquires in a row. */
 const FAILED_ACQUIRES_MAX = 8;
+/** After a race of releases, a lock waits at most this many operations for a race of acquires. */
+const RESERVED_OPERATIONS_MAX = 10;
 
 /**
  * Locks with fencing tokens. Each lock is either always expiring or never expiring.
@@ -92,6 +95,10 @@ class LockOperationSource implements OperationSource {
   /** The most recently granted tokens, newest last. */
   readonly #granted: number[] = [];
   #failedAcquires = 0;
+  /** The number of further operations that must leave the lock free, unless they are a race. */
+  #reserved = 0;
+  /** The previous operation, if it has opened a race. */
+  #racing: GeneratorDecision | undefined;
 
   /** @param lease - the lock's time to live, or null if it does not expire */
   constructor(key: string, lease: Json, random: SeededRandomGenerator) {
@@ -100,11 +107,32 @@ class LockOperationSource implements OperationSource {
     this.#random = random;
   }
 
-  next({ client, process }: NextOperationRequest): GeneratorDecision {
+  next({ client, process, pair }: NextOperationRequest): GeneratorDecision {
     if (this.#isLockOrphaned()) return SOURCE_DONE_INSTRUCTION;
     this.#clientByProcess.set(process, client);
+    const opened = this.#racing;
+    const first = pair?.isSecond === false ? this.#openPair(pair) : undefined;
+    this.#racing = pair?.isRace === true ? first : undefined;
+    if (pair?.isSecond === true && opened?.type === 'invoke')
+      return invokeInstruction({ ...opened.invocation });
+    return first ?? this.#drawAlone(client);
+  }
+
+  /** Only a free lock lets two acquires race, so the races alternate between releases and acquires. */
+  #openPair({ isRace }: PairRole): GeneratorDecision | undefined {
+    const newest = this.#granted.at(-1);
+    const token = this.#held.values().find((one) => one === newest);
+    if (!isRace) return token === undefined ? undefined : this.#renew(token);
+    this.#reserved = token === undefined ? 0 : RESERVED_OPERATIONS_MAX;
+    return token === undefined ? this.#acquire() : this.#release(token);
+  }
+
+  #drawAlone(client: number): GeneratorDecision {
     const token = this.#held.get(client);
-    const draw = this.#random.float();
+    const isReserved = this.#reserved > 0;
+    if (isReserved) this.#reserved--;
+    // A client uses an old token instead of acquiring a reserved lock.
+    const draw = this.#random.float() * (isReserved ? OLD_TOKEN_PROBABILITY : 1);
     if (token !== undefined) {
       if (draw < RELEASE_PROBABILITY) return this.#release(token);
       return draw < RELEASE_PROBABILITY + RENEW_PROBABILITY ? this.#renew(token) : this.#acquire();

@@ -1,6 +1,6 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { OperationSource, Workload, WorkloadSetting } from '../src/contracts/workload.ts';
-import { mixTwoOperationKinds } from './generator/mix.ts';
+import { mixByWeight } from './generator/mix.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, LARGE_SHARE_SETTING, makeIndependentKeyGenerator } from './keys.ts';
 import { settingValue } from './settings.ts';
@@ -70,7 +70,13 @@ function queueOperationSource(
     return { f: 'enqueue', key, value: next++ };
   };
   return {
-    ...mixTwoOperationKinds(enqueueShare, enqueue, () => dequeueInvocation(key), random),
+    ...mixByWeight(
+      [
+        [enqueueShare, enqueue],
+        [1 - enqueueShare, () => dequeueInvocation(key)],
+      ],
+      random,
+    ),
     onCompletion(_, invocation, completion) {
       if (invocation.key !== key) return;
       const isTaken =

@@ -1,6 +1,6 @@
 import type { Invocation } from '../src/contracts/client.ts';
-import type { OperationSource, Workload } from '../src/contracts/workload.ts';
-import { mixByWeight, mixTwoOperationKinds } from './generator/mix.ts';
+import type { OperationSource, PairRole, Workload } from '../src/contracts/workload.ts';
+import { mixByWeight, mixReadsAndChanges } from './generator/mix.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import {
@@ -37,33 +37,48 @@ export const register: Workload = {
   markerWrite: writeRegisterMarker,
   generator(options, random) {
     const readShare = settingValue(options, READ_SHARE_SETTING);
-    const source = (key: string): OperationSource => {
-      const values = new ValueGenerator(options, random);
-      const write = (): Invocation => ({ f: 'write', key, value: values.draw() });
-      // Before the first write, a CAS has no known value to expect, so write instead.
-      const cas = (): Invocation =>
-        values.recent.length === 0 ? write() : drawCasInvocation(key, values, random);
-      return mixByWeight(
-        [
-          [readShare, () => readInvocation(key)],
-          [(1 - readShare) * PLAIN_WRITE_FRACTION, write],
-          [(1 - readShare) * (1 - PLAIN_WRITE_FRACTION), cas],
-        ],
-        random,
-      );
-    };
+    const source = (key: string): OperationSource =>
+      createRegisterSource(key, readShare, new ValueGenerator(options, random), random);
     return makeIndependentKeyGenerator(options, random, { source, finalReadsFor: finalRead });
   },
 };
 
-function drawCasInvocation(
+function createRegisterSource(
   key: string,
+  readShare: number,
   values: ValueGenerator,
   random: SeededRandomGenerator,
-): Invocation {
-  const latest = defined(values.recent.at(-1), 'a CAS was drawn before any write');
-  const from = random.float() < CAS_ON_LATEST_PROBABILITY ? latest : random.pick(values.recent);
-  return { f: 'cas', key, value: [from, values.draw()] };
+): OperationSource {
+  /** The value if the operations apply in order. Responses would make a seed's operations vary. */
+  let current: number | undefined;
+  /** The value that the first CAS of a race expects. */
+  let contested: number | undefined;
+  const write = (): Invocation => {
+    [current, contested] = [values.draw(), undefined];
+    return { f: 'write', key, value: current };
+  };
+  const drawExpected = (): number =>
+    random.float() < CAS_ON_LATEST_PROBABILITY
+      ? defined(values.recent.at(-1), 'a CAS was drawn before any write')
+      : random.pick(values.recent);
+  const cas = (pair: PairRole | undefined): Invocation => {
+    // Before the first write, a CAS has no known value to expect, so write instead.
+    if (current === undefined) return write();
+    const isRace = pair?.isRace === true;
+    const from = isRace ? ((pair.isSecond ? contested : undefined) ?? current) : drawExpected();
+    const to = values.draw();
+    contested = isRace && !pair.isSecond ? from : undefined;
+    if (from === current) current = to;
+    return { f: 'cas', key, value: [from, to] };
+  };
+  return mixByWeight(
+    [
+      [readShare, () => readInvocation(key), 'read'],
+      [(1 - readShare) * PLAIN_WRITE_FRACTION, write],
+      [(1 - readShare) * (1 - PLAIN_WRITE_FRACTION), cas],
+    ],
+    random,
+  );
 }
 
 /** Independent registers with reads and writes only, for stores without compare-and-set. */
@@ -80,7 +95,7 @@ export const rwRegister: Workload = {
     const source = (key: string): OperationSource => {
       const values = new ValueGenerator(options, random);
       const write = (): Invocation => ({ f: 'write', key, value: values.draw() });
-      return mixTwoOperationKinds(readShare, () => readInvocation(key), write, random);
+      return mixReadsAndChanges(readShare, () => readInvocation(key), write, random);
     };
     return makeIndependentKeyGenerator(options, random, { source, finalReadsFor: finalRead });
   },

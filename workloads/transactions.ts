@@ -8,7 +8,7 @@ import type {
 } from '../src/contracts/workload.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { limitOperations } from './generator/base.ts';
-import { mixTwoOperationKinds } from './generator/mix.ts';
+import { mixReadsAndChanges } from './generator/mix.ts';
 import { makeIndependentKeyGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { settingValue } from './settings.ts';
 
@@ -93,7 +93,7 @@ export function makeKeyGroupWorkload(pattern: KeyGroupWorkloadSpec): Workload {
         source: (key) => {
           const group = createGroup(letters, options, random);
           const change = (): Invocation => txnInvocation(key, group.draw());
-          const all = mixTwoOperationKinds(
+          const all = mixReadsAndChanges(
             settingValue(options, READ_SHARE_SETTING),
             () => readAll(key),
             change,

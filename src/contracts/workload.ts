@@ -74,6 +74,14 @@ export const LARGE_SHARE_SETTING: WorkloadSetting = {
   isOptIn: true,
 };
 
+/** The role of an operation that starts together with another. Both should use the same key. */
+export interface PairRole {
+  /** Whether both should be changes that compete, such as two CAS that expect the current value. */
+  readonly isRace: boolean;
+  /** Whether the previous operation was the first of the pair. */
+  readonly isSecond: boolean;
+}
+
 /** A client's request for its next operation. */
 export interface NextOperationRequest {
   /** The process id of the operation. It increases after each unknown outcome. */
@@ -86,6 +94,8 @@ export interface NextOperationRequest {
   readonly isUnderFault?: boolean;
   /** How long a key should stay in use, so that it outlives the lag of the reads. */
   readonly keyAgeNsMin?: number;
+  /** Undefined if the operation starts alone. */
+  readonly pair?: PairRole | undefined;
 }
 
 /** A generator's response to a client: invoke an operation, wait or stop. */

@@ -7,6 +7,7 @@ import type { Completion } from '../contracts/client.ts';
 import { nodeId } from '../contracts/names.ts';
 import type { Workload } from '../contracts/workload.ts';
 import { KeyContentionCounter } from './contention.ts';
+import { OverlapTally } from './overlap-tally.ts';
 
 interface OperationSpec {
   readonly process: number;
@@ -60,15 +61,15 @@ function countContention(
 test('two operations on a key overlap if one starts before the other ends', () => {
   const first = { process: 0, f: 'read', from: 0, to: 10 };
   const second = { process: 1, f: 'read', from: 9, to: 20 };
-  expect(countRegisterContention(first, second).hasOverlap).toBe(true);
-  expect(countRegisterContention(first, { ...second, from: 10 }).hasOverlap).toBe(false);
-  expect(countRegisterContention(first, { ...second, key: 'other' }).hasOverlap).toBe(false);
+  expect(countRegisterContention(first, second).overlaps.isEnough).toBe(true);
+  expect(countRegisterContention(first, { ...second, from: 10 }).overlaps.isEnough).toBe(false);
+  expect(countRegisterContention(first, { ...second, key: 'other' }).overlaps.isEnough).toBe(false);
 });
 
 test('a client that continues under a new process id after a timeout does not overlap with itself', () => {
   const lost = { process: 0, f: 'write', input: 1, from: 0, to: 10, type: 'info' } as const;
   expect(
-    countRegisterContention(lost, { process: 10, f: 'read', from: 10, to: 20 }).hasOverlap,
+    countRegisterContention(lost, { process: 10, f: 'read', from: 10, to: 20 }).overlaps.isEnough,
   ).toBe(false);
 });
 
@@ -110,4 +111,15 @@ test("a queue or set read of another process's older write counts as contention"
 test("reads of other processes' writes are not counted if the workload declares no effects", () => {
   const gates = new KeyContentionCounter({}, true, true).gates({ advise: String });
   expect(gates.map(({ gate }) => gate)).toEqual(['overlap']);
+});
+
+test.each([
+  { hasPairs: true, operations: 100, overlaps: 1, isEnough: false },
+  { hasPairs: true, operations: 100_000, overlaps: 5, isEnough: true },
+  { hasPairs: true, operations: 10, overlaps: 1, isEnough: true },
+  { hasPairs: false, operations: 100, overlaps: 1, isEnough: true },
+])('a load with pairs needs more than an accidental overlap: %o', (one) => {
+  const tally = new OverlapTally(one.hasPairs);
+  for (let i = 0; i < one.operations; i++) tally.record(i < one.overlaps);
+  expect(tally.isEnough).toBe(one.isEnough);
 });

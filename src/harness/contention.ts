@@ -1,6 +1,7 @@
 import type { Json } from '../../checker/index.ts';
 import type { ReadOrWriteEffect, Workload } from '../contracts/workload.ts';
 import { checkGate, type GateResult } from './gates/result.ts';
+import { OverlapTally } from './overlap-tally.ts';
 import type { FinishedOperation } from './recorder.ts';
 
 /** The number of keys to track. Workloads use few keys at a time and then replace them. */
@@ -29,12 +30,18 @@ export class KeyContentionCounter {
   /** Ordered by last use, so that the oldest key can be dropped. */
   readonly #keys = new Map<string, RecentKeyWrites>();
   readonly #checks: { readonly overlap: boolean; readonly reads: boolean };
-  /** True if, during an operation, another process completed one on the same key. */
-  hasOverlap = false;
+  /** Counts the operations during which another process completed one on the same key. */
+  readonly overlaps: OverlapTally;
   /** True if a read returned another process's write. */
   hasReadOfOther = false;
 
-  constructor(workload: Pick<Workload, 'effects'>, isChecked: boolean, hasUniqueValues: boolean) {
+  constructor(
+    workload: Pick<Workload, 'effects'>,
+    isChecked: boolean,
+    hasUniqueValues: boolean,
+    overlaps: OverlapTally = new OverlapTally(),
+  ) {
+    this.overlaps = overlaps;
     this.#effects = workload.effects;
     this.#checks = { overlap: isChecked, reads: hasUniqueValues && workload.effects !== undefined };
   }
@@ -42,26 +49,26 @@ export class KeyContentionCounter {
   gates({ advise }: { advise: (changeOfLoad: string) => string }): readonly GateResult[] {
     if (!this.#checks.overlap) return [];
     const sequential =
-      'expected concurrent operations of different clients on the same key, saw none: ' +
+      `expected concurrent operations of different clients on the same key, saw ${this.overlaps.describe()}: ` +
       `sequential operations test little; ${advise('increase --concurrency, --rate or --key-ops')}`;
     const unread =
       'expected at least one read of a value that another client wrote, saw none: ' +
       advise('increase --duration or --key-ops');
     const reads = checkGate('reads-of-others', this.hasReadOfOther, unread);
     return [
-      checkGate('overlap', this.hasOverlap, sequential),
+      checkGate('overlap', this.overlaps.isEnough, sequential),
       ...(this.#checks.reads ? [reads] : []),
     ];
   }
 
   record({ invocation, invokedNs, completedNs, completion, process }: FinishedOperation): void {
-    if (this.hasOverlap && this.hasReadOfOther) return;
+    if (this.overlaps.isFinal && this.hasReadOfOther) return;
     const { key = '' } = invocation;
     const activity = this.#keys.get(key) ?? { completedNs: -Infinity, written: [] };
     // The comparison is strict, because a client that continues under a new process id starts
     // exactly when its old operation ended. A process runs one operation at a time, so any
     // operation that completed during this one belongs to another process.
-    this.hasOverlap ||= invokedNs < activity.completedNs;
+    this.overlaps.record(invokedNs < activity.completedNs);
     activity.completedNs = completedNs;
     this.#keys.delete(key);
     this.#keys.set(key, activity);

@@ -3,6 +3,7 @@ import { listAppend } from '../../workloads/isolation.ts';
 import type { Json } from '../../checker/index.ts';
 import { nodeId } from '../contracts/names.ts';
 import { hasFailed } from './gates/result.ts';
+import { OverlapTally } from './overlap-tally.ts';
 import { TransactionConflictDetector } from './transaction-contention.ts';
 
 const OVERLAP = 'transactions-overlap';
@@ -85,3 +86,26 @@ test.each<[string, Done[], string[]]>([
   const failures = transactions.gates({ advise: String }).filter(hasFailed);
   expect(failures.map(({ gate }) => gate)).toEqual(failed);
 });
+
+test.each([
+  ['n1', 'fail', true],
+  ['n1', 'info', false],
+  ['n2', 'fail', false],
+] as const)(
+  'in a load with pairs, a conflict counts only if a writable node aborts it: %s, %s',
+  (node, type, counts) => {
+    const overlaps = new OverlapTally(true);
+    const transactions = new TransactionConflictDetector(listAppend, overlaps);
+    const invocation = { f: 'txn', value: [WRITE] };
+    const sent = { invocation, intendedNs: 0, invokedNs: 0, completedNs: 10 };
+    const completion = { type: 'ok', value: [WRITE] } as const;
+    transactions.record({ ...sent, process: 0, node: nodeId('n1'), completion });
+    transactions.record({
+      ...sent,
+      process: 1,
+      node: nodeId(node),
+      completion: { type, error: '' },
+    });
+    expect(overlaps.isEnough).toBe(counts);
+  },
+);

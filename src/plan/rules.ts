@@ -22,6 +22,7 @@ export interface RunRules {
   readonly failoverTimeoutNs: number | undefined;
   readonly checksProtocol: boolean;
   readonly stopsAtStall: boolean;
+  readonly startsRaces: boolean;
   readonly seeksOverlap: boolean;
   readonly isMeasurement: boolean;
   readonly mayOverloadStore: boolean;
@@ -45,9 +46,9 @@ export function planRules({ flags, purpose }: PlanInputs, system: SystemUnderTes
     failoverTimeoutNs: parseTimeout('--failover-timeout', failoverTimeout),
     checksProtocol: flags.protocolChecks !== false,
     stopsAtStall: flags.stopOnViolation === true || purpose === 'trial',
-    // Another rate would not compare, confirm a fix by a replay, or measure what a threshold limits.
-    seeksOverlap:
-      purpose === 'comparison' || flags.schedule !== undefined || flags.threshold.length > 0,
+    // Pairs would add to the latencies that the other purposes measure.
+    startsRaces: purpose === 'test' || purpose === 'trial',
+    seeksOverlap: purpose === 'comparison',
     isMeasurement: isMeasurement(purpose),
     mayOverloadStore: purpose === 'benchmark',
     linesWaitMs: isMeasurement(purpose) ? MEASURING_LINES_WAIT_MS : undefined,

@@ -87,7 +87,10 @@ export class RotatingKeyOperationSource implements OperationSource {
     for (let slot = 0; slot < this.#slots.length; slot++) {
       if (slot === first) continue;
       const other = this.#drawFromSlot(slot, request);
-      if (other.type !== 'wait') return other;
+      if (other.type !== 'wait') {
+        if (request.pair !== undefined) this.#lastSlot = slot;
+        return other;
+      }
       wait = mergeWaitInstructions(wait, other);
     }
     return wait;
@@ -113,7 +116,8 @@ export class RotatingKeyOperationSource implements OperationSource {
     return this.#finished.splice(0);
   }
 
-  #chooseSlot({ isUnderFault, nowNs }: NextOperationRequest): number {
+  #chooseSlot({ isUnderFault, nowNs, pair }: NextOperationRequest): number {
+    if (pair?.isSecond === true) return this.#lastSlot;
     if (this.#draws++ % (this.#options.burstSize ?? 1) !== 0) return this.#lastSlot;
     const drawn = pickWeighted(this.#options.weights, this.#totalWeight, this.#random);
     this.#lastSlot = isUnderFault === true ? this.#spareColdKey(drawn, nowNs) : drawn;

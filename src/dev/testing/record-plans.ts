@@ -104,6 +104,7 @@ async function describePlan(run: HarnessOptions): Promise<PlanSections> {
       faults: run.plan.map(({ kind, shape, atNs }) => `${kind}:${shape} at ${atNs}`),
       limits: pick(run.limits ?? {}, 'operationNs settleNs settleAgainNs'),
       audit: run.audit && pick(run.audit, 'isolation restart omitted'),
+      startsRaces: run.startsRaces === true,
       seeksOverlap: run.seeksOverlap === true,
       rtt: run.roundTrips?.description,
       isMeasured: run.isMeasurement,

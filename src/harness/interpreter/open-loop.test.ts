@@ -138,9 +138,18 @@ test('the 99th percentile of a closed loop does not show the stalls of the serve
 test('an open loop that starts operations in pairs maintains its rate and then returns to even intervals', async () => {
   const clock = { now: () => 0, sleep: async () => {} };
   const dueMs: number[] = [];
-  const pace = createOpenLoopPacer(clock, 100, () => (dueMs.length < 4 ? 2 : 1));
+  const pace = createOpenLoopPacer(clock, 100, (index) => index < 4 && index % 2 === 1);
   while (dueMs.length < 7) {
     dueMs.push(((await pace.waitForNextStart(new AbortController().signal)) ?? NaN) / MILLISECOND);
   }
   expect(dueMs).toEqual([0, 0, 20, 20, 40, 50, 60]);
+});
+
+test('operations that are due together share a timer, and count as due together', async () => {
+  let timers = 0;
+  const clock = { now: () => 0, sleep: async () => void timers++ };
+  const pace = createOpenLoopPacer(clock, 100, (index) => index === 2);
+  for (let i = 0; i < 4; i++) await pace.waitForNextStart(new AbortController().signal);
+  expect(timers).toBe(2);
+  expect(pace.countDueBy(15 * MILLISECOND)).toBe(3);
 });

@@ -35,29 +35,43 @@ export function createClosedLoopPacer(): OperationPacer {
  * together, so even a high rate is met. The lateness is part of the latency, and runs report it.
  *
  * @param ratePerSecond - the positive total rate of all clients
- * @param burstSize - returns the number of consecutive operations that are due together
+ * @param joinsPrevious - returns whether the operation with this index is due together with the one
+ *   before it. The operation after them keeps its time, so the mean rate stays
  */
 export function createOpenLoopPacer(
   clock: Clock,
   ratePerSecond: number,
-  burstSize: () => number = () => 1,
+  joinsPrevious: (index: number) => boolean = () => false,
 ): OperationPacer {
   const intervalNs = SECOND / ratePerSecond;
   let beganNs = clock.now();
   let due = 0;
+  /** The index of the first operation that is due together with the latest one. */
+  let first = 0;
+  let sleeping: Promise<void> | undefined;
   // Multiply instead of adding up, so that rounding does not change the rate.
   const dueNs = (index: number): number => Math.round(beganNs + index * intervalNs);
   return {
     async waitForNextStart(signal) {
-      const intendedNs = dueNs(due - (due % burstSize()));
+      if (!joinsPrevious(due)) [first, sleeping] = [due, undefined];
       due++;
+      const intendedNs = dueNs(first);
       const waitNs = intendedNs - clock.now();
-      if (waitNs > 0) await clock.sleep(waitNs, signal);
+      // With a timer for each, a store in this process would finish one before the next starts.
+      if (waitNs > 0) sleeping ??= clock.sleep(waitNs, signal);
+      if (sleeping !== undefined) await sleeping;
       return intendedNs;
     },
     postponeUntil(ns) {
-      beganNs += Math.max(0, ns - dueNs(due));
+      const delayNs = ns - dueNs(due);
+      if (delayNs <= 0) return;
+      beganNs += delayNs;
+      sleeping = undefined;
     },
-    countDueBy: (ns) => Math.max(0, Math.ceil((ns - beganNs) / intervalNs)),
+    countDueBy(ns) {
+      let count = Math.max(0, Math.ceil((ns - beganNs) / intervalNs));
+      while (joinsPrevious(count)) count++;
+      return count;
+    },
   };
 }

@@ -43,7 +43,7 @@ export function checkCountedRun(run: CountedRun): ReturnType<typeof runSanityChe
   }
   const isUnique = contention?.readsOfOthers !== undefined;
   const keys = new KeyContentionCounter({ effects: () => [] }, contention !== undefined, isUnique);
-  keys.hasOverlap = contention?.overlaps !== 0;
+  keys.overlaps.record(contention?.overlaps !== 0);
   keys.hasReadOfOther = contention?.readsOfOthers !== 0;
   const input = { evidence, faults: [], ...run };
   const ofKeys = keys.gates({ advise: (change) => operations.advise(change) });
