@@ -26,10 +26,15 @@ export interface PlanRequest {
   readonly keyPrefix?: string | undefined;
   /** Replaces the kind that the options select. */
   readonly clusterKind?: ClusterKind | undefined;
+  /** True if the user has left the duration open, so that the plan may extend it. */
+  readonly isDurationDefault?: boolean | undefined;
 }
 
 /** Everything from which a plan is derived. Files and programs are loaded only for these inputs. */
-export interface PlanInputs extends Pick<PlanRequest, 'reported' | 'topology'> {
+export interface PlanInputs extends Pick<
+  PlanRequest,
+  'reported' | 'topology' | 'isDurationDefault'
+> {
   readonly flags: RunFlags;
   readonly purpose: RunPurpose;
   readonly seed: string;
@@ -48,7 +53,7 @@ export interface PlanInputs extends Pick<PlanRequest, 'reported' | 'topology'> {
 /** @throws UserError (`usage`) */
 export async function loadPlanInputs(
   flags: RunFlags,
-  { purpose = 'test', reported, topology, ...given }: PlanRequest,
+  { purpose = 'test', reported, topology, isDurationDefault, ...given }: PlanRequest,
 ): Promise<PlanInputs> {
   const workloads = await loadRequestedWorkloads(flags);
   validateSuiteName(flags.suite);
@@ -59,6 +64,7 @@ export async function loadPlanInputs(
     purpose,
     reported,
     topology,
+    isDurationDefault,
     seed: flags.seed ?? randomSeed(),
     durationNs: parseDurationFlag('--duration', flags.duration),
     system,

@@ -9,7 +9,8 @@ import type { RunFlags } from '../lib/options/values.ts';
 import { requireCompatibleDefect } from './defect-checks.ts';
 import { describeIgnoredMembers } from './documented-anomalies.ts';
 import { planAudit } from './faults/audit-plan.ts';
-import { type FaultPlan, planRunFaults } from './faults/fault-plan.ts';
+import { planRunFaults } from './faults/fault-plan.ts';
+import { planWithQuietTime, type QuietTimePlan } from './faults/quiet-time.ts';
 import { hasAudit } from './faults/requested-faults.ts';
 import { warnOfIrreversibleFaults } from './faults/usable-faults.ts';
 import { parseRateFlag } from './flags/flag-values.ts';
@@ -25,14 +26,12 @@ import { configureSystem, type SystemUnderTest } from './system.ts';
 import { findPromise, planWorkloads, type WorkloadPlan, type WorkloadPlans } from './workloads.ts';
 import { findClientIsolation } from './flags/isolation-flag.ts';
 
-export interface RunPlan {
+export interface RunPlan extends QuietTimePlan {
   readonly inputs: PlanInputs;
   readonly purpose: RunPurpose;
   readonly seed: string;
-  readonly durationNs: number;
   readonly system: SystemUnderTest;
   readonly rules: RunRules;
-  readonly faults: FaultPlan;
   /** Undefined if no audit follows the final reads. Its faults activate no excuse of any workload. */
   readonly audit: AuditPlan | undefined;
   readonly workloads: WorkloadPlans;
@@ -83,11 +82,16 @@ function derivePlan(inputs: PlanInputs): RunPlan {
 }
 
 function derivePlanOfNodes(inputs: PlanInputs): RunPlan {
-  const { flags, purpose, seed, durationNs, wrapWorkload = (workload) => workload } = inputs;
+  const { flags, purpose, seed, wrapWorkload = (workload) => workload } = inputs;
   const system = configureSystem(inputs);
   const rules = planRules(inputs, system);
-  const workloads = planWorkloads(inputs, system, rules);
-  const faults = planRunFaults(inputs, system, workloads);
+  const given = planWorkloads(inputs, system, rules);
+  const timed = planWithQuietTime(inputs, given, (some) => planRunFaults(some, system, given));
+  const { faults, durationNs } = timed;
+  const workloads =
+    durationNs === inputs.durationNs
+      ? given
+      : planWorkloads({ ...inputs, durationNs }, system, rules);
   for (const { workload, thresholds } of workloads) {
     requireCompatibleDefect(system, workload, faults.planned.length > 0);
     if (faults.planned.length === 0) refuseFaultPhases(thresholds);
@@ -102,10 +106,9 @@ function derivePlanOfNodes(inputs: PlanInputs): RunPlan {
     inputs,
     purpose,
     seed,
-    durationNs,
+    ...timed,
     system,
     rules,
-    faults,
     audit,
     workloads: [wrap(first), ...others.map(wrap)],
   };

@@ -95,6 +95,24 @@ export function planWorkloads(
   return [defined(first, 'a run needs a workload'), ...others];
 }
 
+/** Whether the target documents anomalies, or may do so once its servers have reported their settings. */
+export function mayDocumentAnomalies(
+  system: SystemUnderTest,
+  { promise, workload }: Pick<WorkloadPlan, 'promise' | 'workload'>,
+): boolean {
+  return (
+    documentedAnomalies(promise, workload).weaknesses.length > 0 || awaitsServerSettings(system)
+  );
+}
+
+/** Whether a run will plan again with the settings that its servers report. */
+export function awaitsServerSettings(system: SystemUnderTest): boolean {
+  const isExternal = !system.clusterKind.startsNodes;
+  return isExternal
+    ? system.target.readServerSettings !== undefined
+    : readsSettingsAfterStart(system);
+}
+
 /** Returns the target as the clients of one workload use it. */
 export function adaptTargetToWorkload(
   target: Target,

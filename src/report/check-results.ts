@@ -6,7 +6,11 @@ import { describeClusterFinding, exitCodeOfFinding, findingHeadline } from './cl
 import { describeKnownFailure, formatKnownFailureLines } from './known-failures.ts';
 import { describeNodeExit, hasCrashed } from './node-exit.ts';
 import type { RunResults } from './record.ts';
-import { describeAnomaly, describeUndecidedLoss } from './text/anomalies.ts';
+import {
+  describeAnomaly,
+  describeUndecidedLoss,
+  describeUntestedDurability,
+} from './text/anomalies.ts';
 import { describeAuditOmission } from './text/audit.ts';
 import { describeUntestedFailover } from './text/faults.ts';
 import { describeEarlyStop } from './text/run-details.ts';
@@ -203,6 +207,7 @@ function listWarnings(run: RunResults): readonly SuiteResult[] {
   ].flat();
   const notes = [...(outcome?.notes ?? []), ...describeLingeringDamage(faults)];
   const warnings = [
+    ...describeUntestedDurability(run).map((line) => toWarning(line, 'Tested no durability')),
     ...lines.map((line) => toWarning(line)),
     ...notes.map((line, i) => ({ ...toWarning(line), name: `note (${i + 1})` })),
   ];

@@ -101,6 +101,8 @@ export interface RunJson {
   readonly excuses?: ExcuseDecision;
   /** Present if a declared loss may explain a violation. */
   readonly losses?: LossCheck;
+  /** If present, why the run tested no durability. */
+  readonly untestedDurability?: string;
   /** Present only for several workloads: this object for each one. The verdict, the statistics and the other results above are then those of the worst workload. */
   readonly workloads?: readonly RunJson[];
 }
@@ -197,6 +199,7 @@ export function buildRunJson(facts: RunResults, identity: RunIdentifyingFields):
     diagnoses: outcome?.diagnoses ?? null,
     ...(outcome?.excuses && { excuses: outcome.excuses }),
     ...(outcome?.losses && { losses: outcome.losses }),
+    ...(outcome?.untestedDurability && { untestedDurability: outcome.untestedDurability }),
     ...(facts.workloads && {
       workloads: facts.workloads.map((one) =>
         buildRunJson(one, { ...identity, workload: one.name, directory: one.directory }),

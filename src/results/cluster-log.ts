@@ -119,6 +119,8 @@ export interface RunOutcome {
   readonly excuses?: ExcuseDecision;
   /** Present if a violation may be a documented or known loss. */
   readonly losses?: LossCheck;
+  /** Why no write had to survive the events of an excused loss, unless a sanity check failed for that. */
+  readonly untestedDurability?: string;
 }
 
 interface ProbedNode {

@@ -2,11 +2,14 @@ import { EXIT } from '../lib/exit-codes.ts';
 import type { AnomalyKindTally } from './anomalies.ts';
 import type { KnownViolationsReport } from './expectations.ts';
 
+/** The sanity check that some write had to survive the events of an excused loss. */
+export const DURABILITY_GATE = 'durability';
+
 /** The result of checking a history again, with the operations in the windows of a loss weakened. */
 export interface LossCheck {
   /** In order, and without overlaps. Null stands for the start or the end of the run. */
   readonly windows: readonly { readonly startNs: number | null; readonly endNs: number | null }[];
-  /** The share of the successful operations that overlap a window, from 0 to 1. */
+  /** The share of the load's successful operations that overlap a window, from 0 to 1. */
   readonly operationShare: number;
   /** Why the check did not finish. The excuses then give exit code 2 instead of a pass. */
   readonly undecided?: string;

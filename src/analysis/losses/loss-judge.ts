@@ -1,4 +1,4 @@
-import { columnsOf, Cursor } from '../../../checker/index.ts';
+import { columnsOf } from '../../../checker/index.ts';
 import { allowsLoss } from '../../contracts/allowance.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { LossCheck } from '../../results/excuses.ts';
@@ -22,7 +22,8 @@ import { mayFollowFromLoss } from './consequences.ts';
 import { markExplainedKeys, toLateViolation } from './evidence.ts';
 import { recheckRun } from '../checks/recheck-run.ts';
 import { BUDGET_ENDED, isSameScope, type RecheckRequest, type Scope } from './recheck.ts';
-import { findWindow, listWeakenings, type LossWindow } from './weakening.ts';
+import { measureLoadShare } from './load-share.ts';
+import { listWeakenings, type LossWindow } from './weakening.ts';
 import { findLossWindows } from './windows.ts';
 import { preferEvidence } from '../checks/prefer-evidence.ts';
 
@@ -209,12 +210,7 @@ export class LossJudge {
 
   #summarize(): LossCheck {
     const windows = [...this.#usedWindows];
-    let [completed, inside] = [0, 0];
     const { columns = columnsOf([]) } = this.#history ?? {};
-    for (let row = 0, cursor = new Cursor(columns); row < columns.size; row++) {
-      if (cursor.at(row).outcome === 'ok') completed++;
-      if (findWindow(cursor, { windows })) inside++;
-    }
     const merged = mergeIntervals(
       windows.map(({ startNs, endNs }) => makeInterval(startNs, endNs)),
     );
@@ -224,7 +220,7 @@ export class LossJudge {
         startNs: startNs > 0 ? startNs : null,
         endNs: endNs < Infinity ? endNs : null,
       })),
-      operationShare: inside / Math.max(1, completed),
+      operationShare: measureLoadShare(columns, windows, this.#run),
       ...(undecided !== undefined && { undecided }),
     };
   }

@@ -1,13 +1,14 @@
+import type { Permission } from '../../contracts/allowance.ts';
 import { WEAKNESS_CONDITIONS } from '../../contracts/anomaly.ts';
 import { crashesVictimsAtOnce } from '../../contracts/fault-effects.ts';
 import type { RunEvidence } from '../anomalies/classify.ts';
 import { type Interval, listFaults } from '../anomalies/conditions.ts';
-import { type Excuse, wasFaultInjected } from '../anomalies/excuses.ts';
+import { wasFaultInjected } from '../anomalies/excuses.ts';
 import { STEP_DOWN_GRACE_NS } from '../anomalies/leader-kills.ts';
 import type { LossWindow } from './weakening.ts';
 
 /** Returns a window for each event of the run with which the excuse allows a loss. */
-export function findLossWindows(excuse: Excuse, run: RunEvidence): readonly LossWindow[] {
+export function findLossWindows(excuse: Permission, run: RunEvidence): readonly LossWindow[] {
   const { disturbances } = run.conditions;
   const nodes = new Set(run.events.flatMap((one) => (one.type === 'status' ? one.node : [])));
   const isAlone = nodes.size === 1 && run.faults.every((one) => crashesVictimsAtOnce(one.effects));
@@ -27,7 +28,7 @@ export function findLossWindows(excuse: Excuse, run: RunEvidence): readonly Loss
   });
 }
 
-function listLossEvents(excuse: Excuse, run: RunEvidence): readonly Interval[] {
+function listLossEvents(excuse: Permission, run: RunEvidence): readonly Interval[] {
   const { faults, needs, needsOldLeader = false } = excuse;
   const named = listFaults(
     run.events.filter((one) => one.type !== 'inject' || wasFaultInjected(faults, [one])),

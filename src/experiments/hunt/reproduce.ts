@@ -145,8 +145,12 @@ export async function shrinkAndMeasure(
   return wasUnlucky && options.secondsLeft() > 0 ? shrinkFaults(failed, options) : shrunk;
 }
 
-export function estimateSeconds({ options }: Pick<Trial, 'options'>): number {
-  return ((parseDuration(options.duration ?? '') ?? Infinity) + TRIAL_OVERHEAD_NS) / SECOND;
+export function estimateSeconds({
+  options,
+  quietTimeNs = 0,
+}: Pick<Trial, 'options' | 'quietTimeNs'>): number {
+  const durationNs = parseDuration(options.duration ?? '') ?? Infinity;
+  return (quietTimeNs + durationNs + TRIAL_OVERHEAD_NS) / SECOND;
 }
 
 async function shrinkFaults(

@@ -22,11 +22,10 @@ import { isKill } from './schedules.ts';
 import { DEFAULT_RUN_FLAGS, mergeOptions } from '../../lib/options/values.ts';
 import { causesUndeclaredDuplicates } from '../../analysis/losses/consequences.ts';
 import { findNamedWorkload, listWorkloadNames } from '../../plan/requested-workloads.ts';
-import { readsSettingsAfterStart } from '../../plan/load-system.ts';
 import { addEngineLimits } from '../../plan/faults/engine-limits.ts';
 import { type RunPlan, planRun, revisePlan } from '../../plan/run-plan.ts';
 import { canShareRun } from '../../plan/shared-run.ts';
-import type { WorkloadPlan } from '../../plan/workloads.ts';
+import { mayDocumentAnomalies, type WorkloadPlan } from '../../plan/workloads.ts';
 import type { SystemUnderTest } from '../../plan/system.ts';
 
 /** Small clusters start sooner, and fewer faults take their quorum. Some bugs need five nodes. */
@@ -225,8 +224,7 @@ async function listWorkloadChoices(
         causesUndeclaredDuplicates(workload.model, allows),
       );
       if (isUnclassified && name !== ofBase) continue;
-      // Each trial learns the weaknesses of such a stack from its servers.
-      const hasDocumentedAnomalies = weaknesses.length > 0 || readsSettingsAfterStart(system);
+      const hasDocumentedAnomalies = mayDocumentAnomalies(system, planned);
       const own = known.filter((one) => coversWorkload(one, workload.name));
       const excuses = [...weaknesses, ...own.filter((one) => one.target === system.target.name)];
       const excusingFaults = excuses.flatMap(({ faults = [] }) => faults);

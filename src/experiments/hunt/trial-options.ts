@@ -24,6 +24,8 @@ export interface TrialDraft {
   readonly audit: boolean;
   /** The least time without faults at the end. */
   readonly quietNs: number;
+  /** See `Trial.quietTimeNs`. */
+  readonly quietTimeNs?: number | undefined;
 }
 
 export interface TrialContext {

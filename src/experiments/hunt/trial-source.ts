@@ -8,6 +8,7 @@ import { classifyRunExit } from '../outcome/run-class.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
 import { describeMeans, dropExcusingFaults, type MeansOptions } from './means.ts';
 import { listPerformedTurns, listPlannedTurns } from './performed-turns.ts';
+import { QuietTimeBudget } from './quiet-time-budget.ts';
 import { chainRounds, type DrawnRounds } from './round-chain.ts';
 import { drawScenarioRound, type Round, type RoundRequest } from './rounds.ts';
 import { leaseSteps } from './scenarios/clock-step.ts';
@@ -94,6 +95,7 @@ export class TrialSource {
   readonly #profile: StoreProfile;
   readonly #turns: Turns;
   readonly #shares: TimeShares;
+  readonly #quietTimes = new QuietTimeBudget();
   readonly #planned = new WeakMap<Trial, PlannedTurns>();
   readonly #provenKinds = new Set<string>();
   #sites: SiteMemory;
@@ -255,10 +257,11 @@ export class TrialSource {
       candidate.cluster,
     ];
     for (const cluster of clusters) {
+      const reservedNs = this.#quietTimes.offer(mix, cluster.faults, leftNs) ?? 0;
       // The first trial must reach every node, however short the budget is.
       const timeNs = isFirst
-        ? Math.max(leftNs, 2 * kind.lengthNs)
-        : leftNs - (isQuiet ? stallNs : 0);
+        ? Math.max(leftNs - reservedNs, 2 * kind.lengthNs)
+        : leftNs - reservedNs - (isQuiet ? stallNs : 0);
       const request = {
         ...this.#describeRounds(kind, cluster, mix, timeNs),
         turn,
@@ -269,7 +272,7 @@ export class TrialSource {
       if (drawn.length === 0 && (kind !== DENSE_TRIALS || cluster !== candidate.cluster)) continue;
       const rounds = chainRounds(isFirst ? drawn : this.#addLeaseSteps(drawn, request), {
         context: request.context,
-        leftNs,
+        leftNs: leftNs - reservedNs,
         isQuick: share === QUICK,
         areFaultsNamed: space.nemesis !== undefined,
         provenKinds: this.#provenKinds,
@@ -289,6 +292,11 @@ export class TrialSource {
       for (const [name, part] of Object.entries(ADDITIONS)) this.#shares.add(name, part * lengthNs);
       if (audit) this.#shares.add('audit', -auditNs);
       if (isQuiet) this.#shares.add('quiet end', -stallNs);
+      const used = cluster.faults.filter((one) =>
+        rounds.faults.some(({ kind: name }) => name === one.kind),
+      );
+      const quietTimeNs = this.#quietTimes.offer(mix, used, leftNs);
+      this.#quietTimes.spend(quietTimeNs ?? 0, lengthNs);
       return {
         seed,
         cluster,
@@ -298,6 +306,7 @@ export class TrialSource {
         purpose,
         audit,
         quietNs,
+        quietTimeNs,
       };
     }
     return undefined;
@@ -354,6 +363,7 @@ export class TrialSource {
       isExact,
       rounds,
       ...(draft.purpose === 'contention' && { isContended: true }),
+      ...(draft.quietTimeNs !== undefined && { quietTimeNs: draft.quietTimeNs }),
     };
     const { readMode } = draft.mix[0].system;
     const subjects = new Set([

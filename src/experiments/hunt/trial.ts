@@ -37,6 +37,8 @@ export interface Trial {
   readonly rounds?: readonly (string | undefined)[] | undefined;
   /** Whether the trial only looks for races between clients, and so tests no fault. */
   readonly isContended?: boolean;
+  /** If present, the run plans the quiet time before a loss, which is expected to take this long. */
+  readonly quietTimeNs?: number;
 }
 
 export interface TrialResult extends Pick<RunOutcome, 'excused'> {
@@ -62,8 +64,9 @@ export interface TrialWorkload {
   readonly record: LoadedRunDirectory;
 }
 
-export function toReplayFile({ options, faults, isExact }: Trial): object {
-  const schedule = { faults: alignForConvergence(faults, options), isExact };
+export function toReplayFile({ options, faults, isExact, quietTimeNs }: Trial): object {
+  const hasQuietTime = quietTimeNs !== undefined;
+  const schedule = { faults: alignForConvergence(faults, options), isExact, hasQuietTime };
   return { schema: 1, options, ...serializeSchedule(schedule) };
 }
 

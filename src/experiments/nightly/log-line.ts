@@ -14,6 +14,7 @@ import type { FaultSubset, ReproductionCounts } from '../hunt/shrink.ts';
 import type { TurnRecord } from '../hunt/turn-record.ts';
 import type { ReplayFile } from '../../plan/replay-file.ts';
 import type { Commit } from './commit.ts';
+import type { ExcusedAnomalyCount } from '../outcome/outcome.ts';
 import type { NamedFailure } from '../outcome/failure-name.ts';
 import type { Recurrence } from '../outcome/recurrence.ts';
 import type { FailureKind } from '../../results/finding.ts';
@@ -42,12 +43,8 @@ export interface LoggedRun {
   readonly anomaly?: AnomalyKind;
   /** The kind of the finding: the cause of `anomaly`, if the run shows it. Older logs lack it. */
   readonly kind?: FailureKind | undefined;
-  /** The violations that `--expect` covers. */
-  readonly excused?: readonly {
-    readonly kind: AnomalyKind;
-    readonly count: number;
-    readonly excuse?: string | undefined;
-  }[];
+  /** The violations that `--expect` or a documented weakness covers. */
+  readonly excused?: readonly ExcusedAnomalyCount[];
   /** The name of the target that was abandoned after this run. */
   readonly abandoned?: string;
   readonly sentence?: string | undefined;
@@ -175,7 +172,18 @@ const RUN_DETAILS_SCHEMA = z.object({
   ...FAILURE_DETAILS,
   finding: TEXT,
   kind: TEXT,
-  excused: z.array(z.object({ kind: TEXT, count: COUNT, excuse: TEXT.optional() })).readonly(),
+  excused: z
+    .array(
+      z.object({
+        kind: TEXT,
+        count: COUNT,
+        excuse: TEXT.optional(),
+        loss: z
+          .object({ operationShare: z.number(), isDurabilityUntested: z.boolean() })
+          .optional(),
+      }),
+    )
+    .readonly(),
   abandoned: TEXT,
   attempt: TEXT,
   faultSubset: z.array(COUNT).readonly(),

@@ -14,7 +14,7 @@ const UNDECIDED_RUNS_MAX = 3;
 
 /** Changes if the combination tests another store, or in another way. Its replays then no longer apply. */
 export function digestCombination({ options }: Combination): string {
-  const entries = Object.entries(omitOptions(options, ['duration', 'expect']));
+  const entries = Object.entries(omitOptions(options, ['duration', 'expect', 'allowDocumented']));
   const sorted = entries.toSorted(([a], [b]) => Number(a > b) - Number(a < b));
   return hash('sha256', JSON.stringify(sorted)).slice(0, 12);
 }

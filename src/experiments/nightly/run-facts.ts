@@ -26,13 +26,14 @@ export interface RunIntent {
 
 export type RunLogFields = Partial<LoggedRun> & Pick<LoggedRun, 'exit'>;
 
-/** Reads the result of a run from its directory. Only `--expect` excuses a violation. */
+/** Reads the result of a run from its directory. */
 export async function assessRun(
   { target, options }: Combination,
   record: LoadedRunDirectory | undefined,
   reported: number | null,
 ): Promise<RunExitAndAnomalies & { readonly failures: readonly NamedFailure[] }> {
-  const subject = { target, workload: String(options['workload']), honorsPromise: false };
+  const honorsPromise = options.allowDocumented === true;
+  const subject = { target, workload: String(options['workload']), honorsPromise };
   const stored = record && (await summarizeRun(record, subject));
   const exit = uncoverStall(
     worstExit([stored?.exit ?? EXIT.pass, toKnownExitCode(reported)]),
@@ -62,7 +63,9 @@ export async function readRunLogFields(
     const crash = failures.find(({ kind }) => kind === 'crash' && marks?.plantedIn === 'client');
     return {
       ...logFieldsFromExit(run),
-      ...(run.result?.expectations?.excuses === true && { isMasked: true }),
+      ...((run.result?.expectations?.excuses || run.result?.excuses?.isApplied) && {
+        isMasked: true,
+      }),
       ...(crash && { crash: crash.finding, ...kept }),
     };
   }

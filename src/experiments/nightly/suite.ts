@@ -8,6 +8,7 @@ import {
   type Combination,
   type CombinationOptions,
   expandSuite,
+  listSuiteTargets,
   withNemesis,
   type DefaultWorkloadsAndFaults,
 } from './combinations.ts';
@@ -26,7 +27,13 @@ import { parseDurationFlag, requireOneOf } from '../../plan/flags/flag-values.ts
 import { listApplicablePlantedBugs, listSimulatedBugs } from './self-test-runs.ts';
 import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
 import { addReplayOptions } from '../../plan/replay-file.ts';
-import { planSoleWorkload, type RunPlan, listPlanWarnings } from '../../plan/run-plan.ts';
+import {
+  planSoleWorkload,
+  type RunPlan,
+  listPlanWarnings,
+  revisePlan,
+} from '../../plan/run-plan.ts';
+import { mayDocumentAnomalies } from '../../plan/workloads.ts';
 
 /** The configuration that applies if there is no configuration file. */
 const DEFAULT_CONFIG: GongConfig = { suites: { nightly: {} } };
@@ -114,7 +121,8 @@ export async function readSuite(
     else {
       for (const warning of listPlanWarnings(run)) warnings.add(warning);
       const plantedBugs = listApplicablePlantedBugs(combination.options, run);
-      combinations.push({ ...combination, plantedBugs });
+      const options = honorWeaknesses(combination.options, run, isDurationOpen(suite, combination));
+      combinations.push({ ...combination, options, plantedBugs });
     }
   }
   if (combinations.length === 0) {
@@ -200,6 +208,30 @@ function applyDefaultDuration(suite: SuiteConfig, budgetNs: number): SuiteConfig
   const durationNs = Math.min(most, Math.max(least, budgetNs / DESIRED_RUNS_PER_BUDGET));
   const duration = `${Math.round(durationNs / SECOND)}s`;
   return { ...suite, options: { duration, ...suite.options } };
+}
+
+function isDurationOpen(suite: SuiteConfig, { target }: Combination): boolean {
+  const own = listSuiteTargets(suite).find(({ name }) => name === target);
+  return (own?.options?.duration ?? suite.options?.duration) === undefined;
+}
+
+/**
+ * Excuses the documented weaknesses as a hunt does, unless the suite names a read mode. If the suite
+ * sets no duration, the run gets additional time for the quiet time before a loss.
+ */
+function honorWeaknesses(
+  given: CombinationOptions,
+  plan: RunPlan,
+  mayGrow: boolean,
+): CombinationOptions {
+  const isHonored =
+    given.readMode === undefined && mayDocumentAnomalies(plan.system, plan.workloads[0]);
+  const options = { ...given, ...(isHonored && { allowDocumented: true }) };
+  if (!mayGrow || given.schedule !== undefined) return options;
+  const flags = { ...plan.inputs.flags, ...(isHonored && { allowDocumented: true }) };
+  const { faultDelayNs } = revisePlan(plan, { flags, isDurationDefault: true });
+  const seconds = Math.ceil((plan.inputs.durationNs + faultDelayNs) / SECOND);
+  return faultDelayNs === 0 ? options : { ...options, duration: `${seconds}s` };
 }
 
 export function estimateRunSeconds({

@@ -9,6 +9,27 @@ export interface ExcusedAnomalyCount {
   readonly count: number;
   /** The reason given in the `--expect` entry, or the note of the documented weakness. */
   readonly excuse?: string | undefined;
+  /** Present if the run has excused a loss in windows. */
+  readonly loss?: ExcusedLoss | undefined;
+}
+
+/** How much of a run, or of several, the windows of a loss have left unchecked. */
+export interface ExcusedLoss {
+  /** See `LossCheck.operationShare`. Of several runs, the largest. */
+  readonly operationShare: number;
+  /** True if no write of any of the runs had to survive an event. */
+  readonly isDurabilityUntested: boolean;
+}
+
+export function mergeExcusedLosses(
+  counts: readonly ExcusedAnomalyCount[],
+): ExcusedLoss | undefined {
+  const losses = counts.flatMap(({ loss }) => loss ?? []);
+  if (losses.length === 0) return undefined;
+  return {
+    operationShare: losses.reduce((max, one) => Math.max(max, one.operationShare), 0),
+    isDurabilityUntested: losses.every((one) => one.isDurabilityUntested),
+  };
 }
 
 export interface RunOutcome {
@@ -160,11 +181,10 @@ function collectExcusedViolations(
     affected.flatMap(({ excused = [] }) => excused),
     ({ kind }) => kind,
   );
-  const anomalies = Array.from(byKind, ([kind, each]) => ({
-    kind,
-    count: each.reduce((sum, { count }) => sum + count, 0),
-    excuse: each[0]?.excuse,
-  }));
+  const anomalies = Array.from(byKind, ([kind, each]) => {
+    const [count, loss] = [each.reduce((sum, one) => sum + one.count, 0), mergeExcusedLosses(each)];
+    return { kind, count, excuse: each[0]?.excuse, ...(loss && { loss }) };
+  });
   const counts = { count: affected.length, of: runs.length };
   return [{ subject, runs: counts, anomalies, ...optionalDirectoryField(affected[0]) }];
 }

@@ -2,7 +2,12 @@ import { exitCodeName } from '../../report/index.ts';
 import { type JunitTestSuite, type TestCase, suiteElement } from '../../report/junit-elements.ts';
 import { sanitizeLine, truncate, escapeMarkdown } from '../../report/markdown.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import type { ExcusedRunsSummary, FailureReason, OverallOutcome } from './outcome.ts';
+import {
+  type ExcusedRunsSummary,
+  type FailureReason,
+  mergeExcusedLosses,
+  type OverallOutcome,
+} from './outcome.ts';
 import { plural } from '../../lib/text.ts';
 import type { Block } from '../../report/result-page.ts';
 import { STORE_FAILURE_EXIT_CODES, toneOfExit } from '../../report/text/exit.ts';
@@ -22,7 +27,15 @@ function describeExcusedViolations(excused: ExcusedRunsSummary): string {
   const kinds = excused.anomalies.map(({ kind, count }) => `${count} × ${kind}`).join(', ');
   const excuses = [...new Set(excused.anomalies.flatMap(({ excuse }) => excuse ?? []))];
   const why = excuses.length === 0 ? '' : ` (${excuses.join('; ')})`;
-  return truncateToOneLine(`excused: ${describeAffectedRuns(excused)}: ${kinds}${why}`);
+  const line = truncateToOneLine(`excused: ${describeAffectedRuns(excused)}: ${kinds}${why}`);
+  return line + describeLossWindows(excused);
+}
+
+function describeLossWindows({ anomalies, runs }: ExcusedRunsSummary): string {
+  const loss = mergeExcusedLosses(anomalies);
+  if (loss === undefined) return '';
+  const share = `${runs.count > 1 ? 'up to ' : ''}${Math.ceil(100 * loss.operationShare)}%`;
+  return `; ${share} of the load lay in loss windows${loss.isDurabilityUntested ? '; tested no durability' : ''}`;
 }
 
 /** Returns the lines that every report format prints: the reasons, then the excused violations. */

@@ -7,6 +7,7 @@ import {
   type RunResults,
 } from '../../report/index.ts';
 import { EXIT, type ExitCode, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { DURABILITY_GATE } from '../../results/excuses.ts';
 import type { RunOutcome } from './outcome.ts';
 
 /** The facts of one run directory that affect the outcome of a set of runs. */
@@ -53,9 +54,14 @@ export async function summarizeRun(
     exit === EXIT.violation && unexcused !== undefined
       ? `${unexcused.kind}: ${unexcused.explanation}`
       : explainRunExit(record, exit);
+  const { losses, untestedDurability } = record.outcome ?? {};
+  const isDurabilityUntested =
+    untestedDurability !== undefined ||
+    record.gateFailures.some(({ gate }) => gate === DURABILITY_GATE);
+  const loss = losses && { operationShare: losses.operationShare, isDurabilityUntested };
   const excused = anomalies
     .filter(isExcused)
-    .map(({ kind, count, excuse }) => ({ kind, count, excuse }));
+    .map(({ kind, count, excuse }) => ({ kind, count, excuse, ...(loss && { loss }) }));
   return { exit, why: exit === EXIT.pass ? null : (why ?? null), excused, anomalies };
 }
 

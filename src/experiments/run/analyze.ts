@@ -33,6 +33,8 @@ import type { RecordedWorkload, RunContext } from './record.ts';
 import { checkCatchUpGate } from '../../plan/lag-measurement.ts';
 import { suggestReplicasFlag } from '../../plan/replicas.ts';
 import { checkProbeWrites } from '../../harness/gates/probe-writes.ts';
+import { hasFailed } from '../../harness/gates/result.ts';
+import { checkDurability } from './durability.ts';
 import { sendNote } from '../control.ts';
 import { decideExcuses } from '../../results/excuses.ts';
 
@@ -106,13 +108,20 @@ export async function analyzeRun(
     assessment?.anomalies,
   );
   for (const hint of hints) sendNote(control, `note: ${hint}\n`);
+  const { passedGates = [] } = result ?? {};
+  // If no sanity check has passed, the harness has skipped them. A violation needs none.
+  const isGated = passedGates.length > 0 && (verdict?.valid !== false || excuses.isApplied);
+  const { gate, untested } = (isGated && (await attempt(checkDurability(plan, paths)))) || {};
+  const ofDurability = gate && hasFailed(gate) ? [gate] : [];
+  await attempt(saveGateFailures(ofDurability, context));
   const outcome: RunOutcome = {
     exit: interruptExit(control.signal) ?? EXIT.pass,
     interrupted: control.signal.aborted,
     endedEarly: result?.endedEarly ?? null,
     errors: errors.map((error) => ({ ...toRunError(error), exit: exitCodeOf(error) })),
     notes: [...recorded.notes, ...hints],
-    gatesKept: result?.passedGates ?? [],
+    gatesKept: [...passedGates, ...(gate && !hasFailed(gate) ? [gate.gate] : [])],
+    ...(untested !== undefined && { untestedDurability: untested }),
     // An interrupted run does not wait for the nodes to respond.
     silentNodes: control.signal.aborted ? [] : (result?.silentNodes ?? []),
     expectations: null,
@@ -121,7 +130,7 @@ export async function analyzeRun(
   };
   const { load, faults = [], audit, gateFailures: failed = [] } = result ?? {};
   const [{ statistics }, { storage }] = [measured, recorded];
-  const gateFailures = [...failed, ...measured.gateFailures];
+  const gateFailures = [...failed, ...measured.gateFailures, ...ofDurability];
   const facts = {
     verdict: shown,
     statistics,
@@ -230,11 +239,19 @@ function evaluateThresholds(
 async function saveMeasurements(
   { statistics, gateFailures }: Measurements,
   { plan, result }: RecordedWorkload,
-  { paths, clock }: RunContext,
+  context: RunContext,
 ): Promise<void> {
   if (statistics === result?.statistics) return;
   const plantedBug = plan.system.defect?.name;
-  await writeJson(paths.stats, { ...statistics, load: result?.load, plantedBug });
+  await writeJson(context.paths.stats, { ...statistics, load: result?.load, plantedBug });
+  await saveGateFailures(gateFailures, context);
+}
+
+async function saveGateFailures(
+  gateFailures: Measurements['gateFailures'],
+  { paths, clock }: RunContext,
+): Promise<void> {
+  if (gateFailures.length === 0) return;
   using log = new ClusterEventLogWriter(paths.cluster);
   for (const failure of gateFailures) log.append({ time: clock.now(), type: 'gate', ...failure });
 }

@@ -74,7 +74,8 @@ export async function buildManifest(plan: RunPlan, run: ManifestInputs): Promise
 export async function recordRevisedPlan(path: string, plan: RunPlan): Promise<void> {
   const manifest = await readManifest(path);
   const config = { ...manifest.config, ...collectTargetSettings(plan) };
-  await writeManifest(path, { ...manifest, ...describeWorkloads(plan), config });
+  const revised = { ...describeWorkloads(plan), config, plan: plan.faults.planned };
+  await writeManifest(path, { ...manifest, ...revised });
 }
 
 /** A field without a value is undefined, so that it replaces that of an earlier plan. */

@@ -74,7 +74,12 @@ export async function performRun(
   const { options, argv = ['run', ...optionsToArgs(options)], purpose, hooks = {} } = request;
   const flags = resolveRunFlags(request);
   const note = (text: string): void => sendNote(control, text);
-  const planned = await planRun(flags, { purpose, clusterKind: hooks.simulation?.clusterKind });
+  const isDurationDefault = (request.unrecorded?.duration ?? options.duration) === undefined;
+  const planned = await planRun(flags, {
+    purpose,
+    isDurationDefault,
+    clusterKind: hooks.simulation?.clusterKind,
+  });
   const isShared = planned.workloads.length > 1;
   // Of several workloads, only those without known violations stop the run.
   const expected = await loadExpectFlagFile(

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { openRecordedRun } from '../../dev/testing/recorded-runs.ts';
 import { exitCodeName, type LoadedRunDirectory } from '../../report/index.ts';
 import { describeRunInFull, sendRunSummary, sendRunEnding } from './summary.ts';
+import { githubAnnotations } from '../../report/annotations.ts';
 import { recordEvents } from '../../dev/testing/events.ts';
 
 /** Returns the output of a run, with both streams in one terminal. */
@@ -70,4 +71,14 @@ test('a run with many problems stays within 25 rows, names each kind, and does n
   expect(
     describeRunInFull({ results: troubled, identity: run.manifest, thresholds: [] }),
   ).toContain('gate-29');
+});
+
+test('a run that tested no durability says so after its verdict, and in a warning for CI', async () => {
+  using run = await openRecordedRun('pass');
+  const outcome = run.outcome && { ...run.outcome, untestedDurability: 'no room' };
+  const line = 'this run tested no durability: no room\n';
+  expect(await print({ ...run, outcome })).toMatch(new RegExp(`\nLINEARIZABLE\n  ${line}$`));
+  expect(githubAnnotations({ ...run, outcome })).toEqual([
+    `::warning title=Tested no durability::${line}`,
+  ]);
 });

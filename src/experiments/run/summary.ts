@@ -6,7 +6,7 @@ import {
   formatRunCommand,
   type RunResults,
 } from '../../report/index.ts';
-import { describeAnomalies } from '../../report/text/anomalies.ts';
+import { describeAnomalies, describeUntestedDurability } from '../../report/text/anomalies.ts';
 import {
   fitLines,
   labelLines,
@@ -165,7 +165,11 @@ function tabulateWorkloads(workloads: readonly WorkloadResults[]): readonly stri
 
 function formatLastLines(results: RunResults, { exit }: RunEnding): readonly string[] {
   const { workloads } = results;
-  return workloads ? [formatWorkloadsHeadline(workloads)] : formatVerdictLines(results, exit);
+  const [verdict = '', ...reasons] = workloads
+    ? [formatWorkloadsHeadline(workloads)]
+    : formatVerdictLines(results, exit);
+  const untested = new Set((workloads ?? [results]).flatMap(describeUntestedDurability));
+  return [verdict, ...Array.from(untested, (line) => `  ${line}`), ...reasons];
 }
 
 function needsReplay({ verdict }: RunResults, { exit }: RunEnding): boolean {

@@ -56,7 +56,7 @@ export function describePlan(plan: RunPlan, diskForecast?: string): string {
       : []),
     ...(isDryRun || faults.planned.length === 0 ? describeFaults(faults.planned) : []),
     ...(system.storageModel === 'ext4' ? [] : [`  storage   model ${system.storageModel}`]),
-    ...(isPending ? [] : describeAuditPlan(plan)),
+    ...(isPending ? [] : [...describeQuietTime(plan), ...describeAuditPlan(plan)]),
     ...workloads.flatMap(({ thresholds }) => thresholds).map(({ text }) => `  threshold ${text}`),
     '',
   ].join('\n');
@@ -83,9 +83,17 @@ export function describeServerSettings(plan: RunPlan): string {
   const lines = [
     ...(pairs.length === 0 ? [] : [`  servers   ${pairs.join(', ')}`]),
     ...workloads.flatMap((one) => describeCheck(system, one)),
+    ...describeQuietTime(plan),
     ...describeAuditPlan(plan),
   ];
   return lines.map((line) => `${line}\n`).join('');
+}
+
+function describeQuietTime({ faultDelayNs }: RunPlan): readonly string[] {
+  const delay = `the faults start ${formatDuration(faultDelayNs)} later`;
+  return faultDelayNs === 0
+    ? []
+    : [`  quiet     ${delay}, so that some writes precede every loss window`];
 }
 
 function describeCheck({ readMode }: SystemUnderTest, one: WorkloadPlan): readonly string[] {

@@ -29,6 +29,8 @@ interface Schedule<Fault = ScheduleEntry> {
   readonly faults: readonly Fault[];
   /** Whether every fault starts at its time and lasts its duration, in any state of the cluster. */
   readonly isExact?: boolean;
+  /** Whether the run may delay all faults, and end later, so that some writes precede the window of a loss. */
+  readonly hasQuietTime?: boolean | undefined;
 }
 
 export interface ScheduleFile extends Schedule<ScheduledFault> {
@@ -150,7 +152,7 @@ export function toSchedule(injected: readonly InjectedFault[], how: ConversionOp
 }
 
 /** Returns the contents of a schedule file. */
-export function serializeSchedule({ faults, isExact }: Schedule): object {
+export function serializeSchedule({ faults, isExact, hasQuietTime }: Schedule): object {
   const entries = faults.map((fault) => {
     const { kind, shape, on, lane, untilFailover, untilWrites, onlyReads, seed, value } = fault;
     const times = [fault.atNs, fault.durationNs, fault.waitNs, fault.afterNs, fault.delayNs];
@@ -176,7 +178,8 @@ export function serializeSchedule({ faults, isExact }: Schedule): object {
     const target = { seed, provocation, recovery, testedPoints, nodes: fault.victims, value };
     return { kind, shape, ...fault.point, at, duration, delay, ...when, ...target };
   });
-  return { schema: 1, ...(isExact && { timing: 'exact' }), faults: entries };
+  const timing = { ...(isExact && { timing: 'exact' }), ...(hasQuietTime && { hasQuietTime }) };
+  return { schema: 1, ...timing, faults: entries };
 }
 
 /**
@@ -241,7 +244,7 @@ function readRecordedDuration(manifest: string): number | undefined {
 
 function parseScheduleJson(path: string, parsed: unknown): ScheduleFile {
   if (!isJsonObject(parsed)) throw invalidScheduleError(path, `expected ${SCHEDULE_FORMATS_HELP}`);
-  const { plan, faults, schema, timing, options } = parsed;
+  const { plan, faults, schema, timing, options, hasQuietTime } = parsed;
   if (isSimulatedSchedule(parsed)) return parseSimulatedFaults(path, parsed.faults);
   if (Array.isArray(plan)) {
     const isExact = plan.some((one) => isJsonObject(one) && one['lane'] !== undefined);
@@ -260,6 +263,8 @@ function parseScheduleJson(path: string, parsed: unknown): ScheduleFile {
   }
   if (timing !== undefined && timing !== 'exact')
     throw invalidScheduleError(`${path}, timing`, 'the only valid value is "exact"');
+  if (hasQuietTime !== undefined && typeof hasQuietTime !== 'boolean')
+    throw invalidScheduleError(`${path}, hasQuietTime`, 'expected true or false');
   // A replay file may consist of its options alone.
   const isOnlyOptions = options !== undefined && faults.length === 0;
   const written = isOnlyOptions ? [] : parseFaults(path, 'faults', faults);
@@ -271,7 +276,7 @@ function parseScheduleJson(path: string, parsed: unknown): ScheduleFile {
     const why = `unknown field; the fields of a fault are ${ALLOWED_FAULT_FIELDS.join(', ')}`;
     throw invalidScheduleError(`${path}, faults[${i}].${unknown}`, why);
   }
-  return { faults: written, isExact: timing === 'exact' };
+  return { faults: written, isExact: timing === 'exact', ...(hasQuietTime && { hasQuietTime }) };
 }
 
 /** A fault in a schedule that `gong sim` wrote. */

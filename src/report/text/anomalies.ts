@@ -1,6 +1,7 @@
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import type { AnomalyKindTally } from '../../results/anomalies.ts';
 import type { LossCheck } from '../../results/excuses.ts';
+import type { RunResults } from '../record.ts';
 import { SECOND } from '../../lib/duration.ts';
 
 /** Formats a count such as `412 × stale-read`. */
@@ -52,4 +53,10 @@ export function describeLossCheck(losses: LossCheck | undefined): readonly strin
 
 export function describeUndecidedLoss(why: string): string {
   return `it is undecided whether the declared loss explains all violations: ${why}`;
+}
+
+/** Returns a line if the windows of a loss left the run nothing to lose. */
+export function describeUntestedDurability({ outcome }: RunResults): readonly string[] {
+  const why = outcome?.untestedDurability;
+  return why === undefined ? [] : [`this run tested no durability: ${why}`];
 }

@@ -2,6 +2,7 @@ import path from 'node:path';
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
 import { EXIT } from '../../../lib/exit-codes.ts';
 import type { RunJson } from '../../../report/json.ts';
+import { DURABILITY_GATE } from '../../../results/excuses.ts';
 import { runConcurrently } from '../concurrency.ts';
 import { createTempDirectory, gong, requireJsonResult, ROOT } from '../gong.ts';
 import { requireExit, requireNoErrors } from '../inconclusive.ts';
@@ -80,6 +81,31 @@ export const lossWindows: Scenario = {
     requireExit(exit, EXIT.violation, `the hunt for discarded writes: exit ${exit}`);
     note(`without windowNs, trial ${found?.trial} of a hunt finds ${found?.name}`);
     requireNoErrors(failures);
+  },
+};
+
+const UNSYNCED_SYSTEMS = {
+  redis: '--set redis.fsync=everysec',
+  postgres: '--set postgres.server.synchronous_commit=off',
+} as const;
+
+export const writesAtRisk: Scenario = {
+  name: 'writes-at-risk',
+  promise:
+    'default runs of Redis with everysec and of PostgreSQL with synchronous_commit=off pass under ' +
+    'kills, and some of their writes have to survive one',
+  nightlyOnly: 'a default run takes over 30 s, and unit tests cover its plan',
+  async run({ id, has, note }) {
+    const names = selectTargets(Object.keys(UNSYNCED_SYSTEMS));
+    for (const name of names as (keyof typeof UNSYNCED_SYSTEMS)[]) {
+      if (!(await has(name))) continue;
+      const line = `run --target ${name} --nemesis kill --allow-documented ${UNSYNCED_SYSTEMS[name]}`;
+      const { exit, gatesKept, losses, directory } = await runForJson<RunJson>(line, id);
+      requireExit(exit, EXIT.pass, `${name}: exit ${exit} ${directory}`);
+      must(gatesKept.includes(DURABILITY_GATE), `${name}: no write was at risk in ${directory}`);
+      const share = losses && `${Math.ceil(100 * losses.operationShare)}% of the load in windows`;
+      note(`${name}: ${share ?? 'nothing lost'}`);
+    }
   },
 };
 
