@@ -11,6 +11,8 @@ export interface HistoryValueShape {
   readonly isTransactional: boolean;
   /** The history records only the completions of its transactions, so it has no real-time order. */
   readonly hasCompletionsOnly: boolean;
+  /** The names of some steps have capitals or a colon, which no check accepts. */
+  readonly hasMisspelledSteps?: boolean;
   /** The first line in which a read returned an EDN set of several elements. */
   readonly setReadLine?: number | undefined;
 }
@@ -46,6 +48,7 @@ export class ValueShapeDetector {
   #entries = 0;
   #entriesWithSteps = 0;
   #pairs = 0;
+  #hasMisspelledSteps = false;
 
   constructor({ isIndependent = false, isTransactional = false }: ShapeOptions) {
     if (isIndependent !== 'auto') this.#isIndependent = isIndependent;
@@ -64,6 +67,7 @@ export class ValueShapeDetector {
       isIndependent: this.#isIndependent === true,
       isTransactional,
       hasCompletionsOnly: isTransactional && this.#hasInvocations === false,
+      ...(this.#hasMisspelledSteps && { hasMisspelledSteps: true }),
     };
   }
 
@@ -79,15 +83,18 @@ export class ValueShapeDetector {
     const isRequest = type === 'invoke' || start !== undefined;
     if (isRequest) this.#hasInvocations ??= true;
     const recorded = (type === 'invoke' ? input : (output ?? input)) ?? value;
-    const pair = isTxnStepList(recorded) ? undefined : parseKeyValueTuple(recorded, f);
-    if (key !== null || isTxnStepList(recorded)) this.#isIndependent ??= false;
-    else if (isTxnStepList(pair?.value)) this.#isIndependent ??= true;
+    const steps = recognizeSteps(recorded);
+    const pair = steps === undefined ? parseKeyValueTuple(recorded, f) : undefined;
+    if (key !== null || steps !== undefined) this.#isIndependent ??= false;
+    else if (recognizeSteps(pair?.value) !== undefined) this.#isIndependent ??= true;
     else if (isRequest)
       this.#observeRequest(f, input ?? value, type === 'invoke' || input !== undefined);
     const inner = this.#isIndependent === false || pair === undefined ? recorded : pair.value;
-    if (isTxnStepList(inner)) {
+    const innerSteps = inner === recorded ? steps : recognizeSteps(inner);
+    if (innerSteps !== undefined) {
       this.#hasInvocations ??= false;
-      this.#observeTxnSteps(f, inner, type !== 'invoke');
+      this.#hasMisspelledSteps ||= !isTxnStepList(inner);
+      this.#observeTxnSteps(f, innerSteps, type !== 'invoke');
     } else if (isRequest || type === 'ok') {
       const isEmpty = inner === null || (isArray(inner) && inner.length === 0);
       const isOpen = isEmpty && this.#entries < ENTRIES_WITHOUT_TXN_STEPS_MAX;
@@ -136,6 +143,19 @@ export class ValueShapeDetector {
       this.#isTransactional ??= true;
     }
   }
+}
+
+/**
+ * Returns the steps of a value, even if their names have capitals or the colon of a Clojure keyword.
+ * The check of transactions refuses such names, whereas a register would report a false violation.
+ */
+function recognizeSteps(value: Json | undefined): readonly RecordedTxnStep[] | undefined {
+  if (value === undefined || !isArray(value) || !value.every(isArray)) return undefined;
+  const steps = value.map(([verb = null, ...rest]) => [
+    typeof verb === 'string' ? verb.replace(/^:/, '').toLowerCase() : verb,
+    ...rest,
+  ]);
+  return isTxnStepList(steps) ? steps : undefined;
 }
 
 /** A value of an independent object, with its key. */

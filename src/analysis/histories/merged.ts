@@ -79,6 +79,7 @@ export async function readLogs(
     isIndependent: some('isIndependent'),
     isTransactional: some('isTransactional'),
     hasCompletionsOnly: isUntimed,
+    ...(some('hasMisspelledSteps') && { hasMisspelledSteps: true }),
     setReadLine: logs.map(({ history }) => history.shape?.setReadLine).find(Boolean),
   };
   const timed = isUntimed ? undefined : await alignClocks(active, options);

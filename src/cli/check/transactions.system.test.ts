@@ -256,3 +256,21 @@ describe.runIf(hasCorpus)('example histories from Elle', () => {
     expect(JSON.parse(piped.out)).toMatchObject({ strongest });
   });
 });
+
+test.each([
+  [':write', ':read'],
+  ['W', 'R'],
+])(
+  'steps with the names %s and %s are refused, not read as the value of a register',
+  (write, read) => {
+    const events = [
+      { type: 'invoke', f: 'write', value: [[write, 'x', 1]] },
+      { type: 'ok', f: 'write', value: [[write, 'x', 1]] },
+      { type: 'invoke', f: 'read', value: [[read, 'x', null]] },
+      { type: 'ok', f: 'read', value: [[read, 'x', 1]] },
+    ];
+    const lines = events.map((one) => `${JSON.stringify({ process: 1, ...one })}\n`);
+    const { code, error } = gong(['-'], lines.join(''));
+    expect([code, error.slice(0, 9)]).toEqual([64, 'GONG-E391']);
+  },
+);

@@ -67,7 +67,8 @@ export async function loadTransactions(
       return loadOperationsForModel(logs, request, byModel);
     const converted = await convert(merged, 0);
     if ('message' in converted) {
-      if (isRequired || converted.hasLists || converted.isMismatch === true)
+      const isMisspelled = merged.shape?.hasMisspelledSteps === true;
+      if (isRequired || isMisspelled || converted.hasLists || converted.isMismatch === true)
         throw notTransactionsError(name, converted);
       // Other steps, such as comparisons, may belong to a model like `txn-kv`.
       return loadOperationsForModel(logs, request, { ...byModel, isTransactional: false });
