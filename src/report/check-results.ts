@@ -6,6 +6,7 @@ import { describeClusterFinding, exitCodeOfFinding, findingHeadline } from './cl
 import { describeKnownFailure, formatKnownFailureLines } from './known-failures.ts';
 import { describeNodeExit, hasCrashed } from './node-exit.ts';
 import type { RunResults } from './record.ts';
+import { suggestAllowDocumented } from './text/excuses.ts';
 import {
   describeAnomaly,
   describeUndecidedLoss,
@@ -38,7 +39,7 @@ export function listCheckResults(
     ...inSuite('nodes', listCrashes(run)),
     ...inSuite('gates', listGates(run)),
     ...inSuite('thresholds', listThresholds(run)),
-    ...inSuite('known failures', listKnownFailures(run)),
+    ...inSuite('known failures', listKnownFailures(run, isExcused)),
     ...inSuite('run', [...listErrors(run), ...listWarnings(run), describeCompletion(run)]),
   ];
 }
@@ -62,8 +63,10 @@ function listHistoryResults(run: RunResults, excuses: boolean): readonly SuiteRe
   const status = exit === EXIT.violation ? 'failed' : 'undecided';
   // The entries of `--expect` have their own annotations.
   const isKnown = readExcuseDecision(run.outcome).coveredBy === 'expectation';
+  const advice = suggestAllowDocumented(run);
   const results = view.listResults(run).map((one): SuiteResult => {
-    if (one.status !== 'failed' || !excuses) return one.status === status ? { ...one, exit } : one;
+    if (one.status !== 'failed' || !excuses)
+      return one.status === status ? { ...addAdvice(one, advice), exit } : one;
     const sentence = `${isKnown ? 'known' : 'documented'}; ${one.sentence}`;
     return { ...one, status: 'excused', sentence, title: isKnown ? undefined : one.title };
   });
@@ -80,6 +83,12 @@ function listHistoryResults(run: RunResults, excuses: boolean): readonly SuiteRe
   }
   const isShown = exit === EXIT.pass || results.some((one) => one.status === status);
   return isShown ? results : [...results, { status, exit, sentence: view.headline }];
+}
+
+function addAdvice(result: SuiteResult, advice: readonly string[]): SuiteResult {
+  if (advice.length === 0) return result;
+  const { sentence, details = [sentence], message = details.join('\n') } = result;
+  return { ...result, details: [...details, ...advice], message: [message, ...advice].join('\n') };
 }
 
 function listFindings({ findings }: RunResults): readonly SuiteResult[] {
@@ -149,7 +158,7 @@ function listThresholds(run: RunResults): readonly SuiteResult[] {
 }
 
 /** An expired entry causes no exit code of its own, because its violation is no longer excused. */
-function listKnownFailures(run: RunResults): readonly SuiteResult[] {
+function listKnownFailures(run: RunResults, isExcused: boolean): readonly SuiteResult[] {
   const { expectations, anomalies = [] } = run.outcome ?? {};
   const entries = formatKnownFailureLines(run).map((line, i): SuiteResult => {
     const { outcome, expectation } = expectations?.entries[i] ?? {};
@@ -162,7 +171,10 @@ function listKnownFailures(run: RunResults): readonly SuiteResult[] {
   });
   const excused = anomalies
     .filter(({ excusedBy }) => excusedBy === 'expectation')
-    .map((one) => ({ name: `excused: ${one.kind}`, sentence: describeAnomaly(one) }));
+    .map((one) => ({
+      name: `${isExcused ? 'excused' : 'known'}: ${one.kind}`,
+      sentence: describeAnomaly(one, isExcused),
+    }));
   return [...entries, ...excused.map((one) => ({ ...one, status: 'excused' }) as const)];
 }
 

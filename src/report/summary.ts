@@ -14,6 +14,7 @@ import { describeFault } from './text/faults.ts';
 import { describeFailurePlace, describeStorageUsage } from './text/storage.ts';
 import { describeOptionalCounts } from './text/messages.ts';
 import { describeDiagnosis, formatDiagnosisCounts } from './text/diagnosis.ts';
+import { suggestAllowDocumented } from './text/excuses.ts';
 import { describeAnomaly, describeLossCheck } from './text/anomalies.ts';
 import { codeBlock, escapeMarkdown, markdownTable, escapeWholeMarkdown } from './markdown.ts';
 import { opsCsvSkippedNote } from './ops-csv-limit.ts';
@@ -37,7 +38,7 @@ import { listCheckResults } from './check-results.ts';
 import { viewVerdict } from './verdicts/index.ts';
 import { formatPageAsMarkdown } from './text/result-page.ts';
 import { buildWorkloadsPage } from './workloads-page.ts';
-import { nameAppliedExcuse } from '../results/excuses.ts';
+import { nameAppliedExcuse, readExcuseDecision } from '../results/excuses.ts';
 import { describeSubject } from './subject-facts.ts';
 
 /** These limits keep the summary readable and far below GitHub's limit of 1 MiB per step. */
@@ -58,6 +59,7 @@ export function summaryMarkdown(
 ): string {
   if (record.workloads) return formatPageAsMarkdown(buildWorkloadsPage(record, record.workloads));
   const results = listCheckResults(record);
+  const { isApplied } = readExcuseDecision(record.outcome);
   const { head = [], section = [] } =
     (record.verdict && viewVerdict(record.verdict).formatMarkdown(measuredReads === undefined)) ??
     {};
@@ -66,10 +68,13 @@ export function summaryMarkdown(
     bulletSection(
       'Diagnosis',
       (record.outcome?.diagnoses ?? []).map(
-        (one) => `${describeDiagnosis(one)} (${formatDiagnosisCounts(one)})`,
+        (one) => `${describeDiagnosis(one)} (${formatDiagnosisCounts(one, record)})`,
       ),
     ),
-    bulletSection('Violations by kind', (record.outcome?.anomalies ?? []).map(describeAnomaly)),
+    bulletSection('Violations by kind', [
+      ...(record.outcome?.anomalies ?? []).map((one) => describeAnomaly(one, isApplied)),
+      ...suggestAllowDocumented(record),
+    ]),
     bulletSection('Loss windows', describeLossCheck(record.outcome?.losses)),
     section,
     bulletSection('Protocol and progress', listLines(results, 'protocol')),

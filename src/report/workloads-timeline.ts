@@ -3,6 +3,7 @@ import type { FaultRecord } from '../contracts/fault-record.ts';
 import { SECOND } from '../lib/duration.ts';
 import { workloadSubdirectory } from '../results/workloads.ts';
 import type { Chart, ChartGuide, ChartPoint, ChartSeries } from './browser/chart-data.ts';
+import { nameCoveredViolations } from './text/excuses.ts';
 import type { WorkloadResults } from './workloads.ts';
 
 const CHARTED_FAULTS_MAX = 500;
@@ -41,13 +42,13 @@ export function buildWorkloadsTimeline(
 
 /** Marks the operation that observed the example of each diagnosis, and links it to its report. */
 function listViolations({ name, outcome }: WorkloadResults): readonly ChartPoint[] {
-  return (outcome?.diagnoses ?? []).flatMap(({ title, operations, line, isExcused }) => {
+  return (outcome?.diagnoses ?? []).flatMap(({ title, operations, line, isExcused, counts }) => {
     const observer = operations.find((one) => one.line === line) ?? operations.at(-1);
     if (observer === undefined) return [];
     return {
       x: observer.invokeTime / SECOND,
       y: 0,
-      description: `${name}: ${title}${isExcused ? ' (excused)' : ''}`,
+      description: `${name}: ${title}${isExcused ? ` (${nameCoveredViolations({ outcome }, counts)})` : ''}`,
       href: `${workloadSubdirectory(name)}/report.html`,
     };
   });

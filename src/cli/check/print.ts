@@ -194,8 +194,8 @@ async function formatVerdict(
     assessment === undefined
       ? ''
       : (await import('../../report/text/anomalies.ts')).describeAnomalies(
-          assessment.anomalies,
-          assessment.losses,
+          assessment,
+          assessment.expectations?.excuses === true,
         ) +
         (await import('../../report/text/result.ts')).describeKnownFailures(
           assessment.expectations,

@@ -22,7 +22,7 @@ import { formatBlocksAsText } from '../../report/text/result-page.ts';
 import { formatForTerminal, type OutputStream } from '../../report/text/terminal.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { hasExcusedViolations } from '../outcome/outcome.ts';
-import { outcomeLines } from '../outcome/render.ts';
+import { excuseLines } from '../outcome/render.ts';
 import { type ExperimentControl, sendNote, sendProgress } from '../control.ts';
 import { listScenarios } from './scenarios/index.ts';
 import { listRounds } from './trial-rounds.ts';
@@ -179,7 +179,7 @@ function formatSummary(result: HuntResult, stream: OutputStream, itemsMax: numbe
     ...result.reasons
       .filter((reason) => reason.exit === EXIT.infrastructure)
       .map(({ text }) => `error: ${text}`),
-    ...outcomeLines({ ...result, reasons: [] }),
+    ...excuseLines(result),
     ...result.excused.flatMap(({ directory }) =>
       directory === undefined ? [] : [`  first run: ${directory}`],
     ),

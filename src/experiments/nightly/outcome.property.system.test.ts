@@ -181,12 +181,14 @@ function checkReports(
   const find = (text: string, pattern: RegExp) =>
     Array.from(text.matchAll(pattern), ([, x = '']) => x);
   const [outcomeSuite = ''] = junit.split('</testsuite>');
-  expect(find(terminal, /^((?:exit \d+ \(|excused: ).*)$/gm)).toEqual(lines);
+  expect(find(terminal, /^((?:exit \d+ \(|excused: |known or documented: ).*)$/gm)).toEqual(lines);
   // The summary and the page list the runs that could not test in a section of their own.
-  expect(find(markdown, /^- ((?:exit|excused:) .*)$/gm).toSorted()).toEqual(
+  expect(find(markdown, /^- ((?:exit|excused:|known or documented:) .*)$/gm).toSorted()).toEqual(
     lines.map(escapeMarkdown).toSorted(),
   );
-  expect(find(page, /<li>((?:exit|excused:) .*?)<\/li>/g).toSorted()).toEqual(lines.toSorted());
+  expect(find(page, /<li>((?:exit|excused:|known or documented:) .*?)<\/li>/g).toSorted()).toEqual(
+    lines.toSorted(),
+  );
   expect(find(outcomeSuite, /(?:message="|<skipped>)([^"<]*)/g)).toEqual(lines);
   expect(/<(failure|error) /.test(junit)).toBe(exit !== 0);
   const [visible] = page.split('<script>');

@@ -52,7 +52,7 @@ const ENTITIES: Record<string, string> = {
 const unescaped = (text: string): string =>
   text.replaceAll(/&(#?\w+);/g, (_, name) => ENTITIES[name] ?? '');
 const listed = (text: string): string[] =>
-  text.split('\n').filter((line) => /^(exit \d+ |excused: )/.test(line));
+  text.split('\n').filter((line) => /^(exit \d+ |excused: |known or documented: )/.test(line));
 
 /** The terminal lists a reason if and only if the command fails, and the first reason has its exit code. */
 function expectReasons({ exit, stdout }: CapturedCommandOutput): string[] {

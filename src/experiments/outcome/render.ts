@@ -22,12 +22,23 @@ function describeFailureReason(reason: FailureReason): string {
   return truncateToOneLine(parts.filter((part) => part !== '').join(': '));
 }
 
+/** No excuse was applied to a run that a further violation has failed. */
+function nameCoverage({ subject }: ExcusedRunsSummary, reasons: readonly FailureReason[]): string {
+  const hasFailed = reasons.some((one) => one.subject === subject && one.exit === EXIT.violation);
+  return hasFailed ? 'known or documented' : 'excused';
+}
+
 /** Returns `excused: cached, 8 of 8 runs: 412 × stale-read (a cache serves reads)`. */
-function describeExcusedViolations(excused: ExcusedRunsSummary): string {
+function describeExcusedViolations(
+  excused: ExcusedRunsSummary,
+  reasons: readonly FailureReason[],
+): string {
   const kinds = excused.anomalies.map(({ kind, count }) => `${count} × ${kind}`).join(', ');
   const excuses = [...new Set(excused.anomalies.flatMap(({ excuse }) => excuse ?? []))];
   const why = excuses.length === 0 ? '' : ` (${excuses.join('; ')})`;
-  const line = truncateToOneLine(`excused: ${describeAffectedRuns(excused)}: ${kinds}${why}`);
+  const line = truncateToOneLine(
+    `${nameCoverage(excused, reasons)}: ${describeAffectedRuns(excused)}: ${kinds}${why}`,
+  );
   return line + describeLossWindows(excused);
 }
 
@@ -39,8 +50,12 @@ function describeLossWindows({ anomalies, runs }: ExcusedRunsSummary): string {
 }
 
 /** Returns the lines that every report format prints: the reasons, then the excused violations. */
-export function outcomeLines({ reasons, excused }: OverallOutcome): readonly string[] {
-  return [...reasons.map(describeFailureReason), ...excused.map(describeExcusedViolations)];
+export function outcomeLines(outcome: OverallOutcome): readonly string[] {
+  return [...outcome.reasons.map(describeFailureReason), ...excuseLines(outcome)];
+}
+
+export function excuseLines({ reasons, excused }: OverallOutcome): readonly string[] {
+  return excused.map((each) => describeExcusedViolations(each, reasons));
 }
 
 /** No line starts with text from the store, which GitHub Actions could take for a command. */
@@ -87,8 +102,8 @@ export function outcomeAnnotations({ reasons, excused }: OverallOutcome): readon
     })),
     ...excused.map((each): Annotation => ({
       level: 'warning',
-      title: 'Gong: excused violations',
-      message: locate(describeExcusedViolations(each), each.directory),
+      title: `Gong: ${nameCoverage(each, reasons)} violations`,
+      message: locate(describeExcusedViolations(each, reasons), each.directory),
     })),
   ];
 }
@@ -118,9 +133,9 @@ export function outcomeJunitSuite({ reasons, excused }: OverallOutcome): JunitTe
     return { name, status, type: kind, sentence: message, details };
   });
   const skipped = excused.map((each): TestCase => ({
-    name: `${each.subject}: excused violations`,
+    name: `${each.subject}: ${nameCoverage(each, reasons)} violations`,
     status: 'excused',
-    sentence: describeExcusedViolations(each),
+    sentence: describeExcusedViolations(each, reasons),
   }));
   const passed: TestCase = { name: 'all runs', status: 'passed', sentence: '' };
   return {

@@ -26,7 +26,7 @@ test('an --expect entry for stale reads does not excuse invented values, and eve
   expect(stale).toMatchObject({ kind: expect.stringMatching(/^stale-/), excusedBy: 'expectation' });
   for (const file of ['run.log', 'summary.md', 'junit.xml', 'report.html']) {
     const report = project.read(`results/latest/${file}`).replaceAll('\\', '');
-    expect(report, file).toContain(`${stale?.count} × ${stale?.kind}, excused`);
+    expect(report, file).toContain(`${stale?.count} × ${stale?.kind}, known`);
     expect(report, file).toContain(`${anomalies?.[0]?.count} × value-never-written`);
   }
 

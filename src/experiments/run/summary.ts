@@ -6,6 +6,8 @@ import {
   formatRunCommand,
   type RunResults,
 } from '../../report/index.ts';
+import { readExcuseDecision } from '../../results/excuses.ts';
+import { suggestAllowDocumented } from '../../report/text/excuses.ts';
 import { describeAnomalies, describeUntestedDurability } from '../../report/text/anomalies.ts';
 import {
   fitLines,
@@ -88,10 +90,16 @@ export function describeRunInFull({ results, identity, thresholds, promise }: Fi
 
 /** Formats the violations by kind, and every diagnosis; empty without violations. */
 export function describeDiagnoses(results: RunResults): string {
-  const { anomalies, losses, diagnoses = [] } = results.outcome ?? {};
+  const { outcome } = results;
+  const { diagnoses = [] } = outcome ?? {};
+  const kinds = describeAnomalies(outcome ?? {}, readExcuseDecision(outcome).isApplied);
   const lines = diagnoses.flatMap((one) => [{ text: '' }, ...explainRunDiagnosis(one, results)]);
   return (
-    describeAnomalies(anomalies, losses) + joinLines(lines.map(({ text }) => escapeToOneLine(text)))
+    kinds +
+    joinLines([
+      ...suggestAllowDocumented(results).map((line) => `  ${line}`),
+      ...lines.map(({ text }) => escapeToOneLine(text)),
+    ])
   );
 }
 

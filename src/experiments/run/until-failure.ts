@@ -69,7 +69,8 @@ export async function repeatUntilFailure(
       const run = await performAndSummarize(repeated, nestControl(control));
       runs.push(run);
       isOver = ['failed', 'aborted'].includes(classifyRunExit(run.exit));
-      const excuse = hasExcusedViolations(run) ? ', with excused violations' : '';
+      const excuse =
+        hasExcusedViolations(run) && run.exit !== EXIT.violation ? ', with excused violations' : '';
       sendNote(control, `run ${runs.length} of ${limit}: ${exitCodeName(run.exit)}${excuse}\n\n`);
     }
   } catch (error) {

@@ -1,3 +1,4 @@
+import { readExcuseDecision } from '../../results/excuses.ts';
 import type { DiagnosisBox } from '../browser/data.ts';
 import type { LoadedRunDirectory } from '../record.ts';
 import {
@@ -9,11 +10,13 @@ import { truncateAndSanitize } from './texts.ts';
 
 export function buildDiagnosisBoxes(record: LoadedRunDirectory): readonly DiagnosisBox[] {
   const clean = (text: string): string => truncateAndSanitize(text, 1_000);
+  const { coveredBy, isApplied } = readExcuseDecision(record.outcome);
+  const failsByCovered = coveredBy !== null && !isApplied;
   return (record.outcome?.diagnoses ?? []).map((diagnosis) => ({
     title: diagnosis.title,
     summary: clean(diagnosis.summary),
-    tone: diagnosis.isExcused ? 'doubt' : 'bad',
-    counts: formatDiagnosisCounts(diagnosis),
+    tone: diagnosis.isExcused && !failsByCovered ? 'doubt' : 'bad',
+    counts: formatDiagnosisCounts(diagnosis, record),
     explanation: clean(diagnosis.explanation),
     operations: diagnosis.operations.map((operation) => ({
       cells: formatOperationCells(operation).map(clean),

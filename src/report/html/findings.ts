@@ -1,9 +1,11 @@
-import { plural } from '../../lib/text.ts';
+import { capitalize, plural } from '../../lib/text.ts';
+import { readExcuseDecision } from '../../results/excuses.ts';
 import type { FindingBox } from '../browser/data.ts';
 import { type CheckResult, listLines, selectSuite } from '../check-result.ts';
 import { listCheckResults } from '../check-results.ts';
 import type { LoadedRunDirectory } from '../record.ts';
 import { describeAnomaly, describeLossCheck } from '../text/anomalies.ts';
+import { nameCoveredViolations, suggestAllowDocumented } from '../text/excuses.ts';
 import { truncateAndSanitize } from './texts.ts';
 import { describeFailurePlace, describeStorageUsage } from '../text/storage.ts';
 
@@ -12,13 +14,12 @@ const FINDING_LINES_MAX = 60;
 /** Lists the results of a run other than the verdict, with problems first. */
 export function buildNonVerdictFindings(record: LoadedRunDirectory): readonly FindingBox[] {
   const results = listCheckResults(record);
-  const excused = (record.outcome?.anomalies ?? []).filter(({ excusedBy }) => excusedBy !== null);
   const tone = selectSuite(results, 'protocol', 'failed').length > 0 ? 'bad' : 'doubt';
   const crashes = selectSuite(results, 'nodes').flatMap(({ sentence, log }) =>
     log?.lines.length ? [`${sentence}; last lines of ${log.file}:`, ...log.lines] : sentence,
   );
   const findings: readonly FindingBox[] = [
-    { title: 'Excused violations', tone: 'doubt', lines: excused.map(describeAnomaly) },
+    summarizeCoveredViolations(record),
     { title: 'Loss windows', tone: 'doubt', lines: describeLossCheck(record.outcome?.losses) },
     { title: 'Protocol and progress', tone, lines: listLines(results, 'protocol') },
     { title: 'Node crashes', tone: 'bad', lines: crashes },
@@ -34,6 +35,15 @@ export function buildNonVerdictFindings(record: LoadedRunDirectory): readonly Fi
     .filter(({ lines }) => lines.length > 0)
     .map((finding) => ({ ...finding, lines: truncateFindingLines(finding.lines) }))
     .toSorted((a, b) => Number(a.tone === 'good') - Number(b.tone === 'good'));
+}
+
+function summarizeCoveredViolations(record: LoadedRunDirectory): FindingBox {
+  const { isApplied } = readExcuseDecision(record.outcome);
+  const lines = (record.outcome?.anomalies ?? [])
+    .filter(({ excusedBy }) => excusedBy !== null)
+    .map((one) => describeAnomaly(one, isApplied));
+  const title = `${capitalize(nameCoveredViolations(record))} violations`;
+  return { title, tone: 'doubt', lines: [...lines, ...suggestAllowDocumented(record)] };
 }
 
 function summarizeSanityChecks(results: readonly CheckResult[], isViolated: boolean): FindingBox {

@@ -12,23 +12,35 @@ export function formatAnomalyCount({
   return `${count} × ${kind}`;
 }
 
-/** Formats the count and kind, followed by the excuse or else by an example. */
-export function describeAnomaly(anomaly: AnomalyKindTally): string {
+/**
+ * Formats the count and kind, followed by the excuse or else by an example.
+ *
+ * @param isApplied - see `ExcuseDecision`
+ */
+export function describeAnomaly(anomaly: AnomalyKindTally, isApplied: boolean): string {
   const { excusedBy, excuse = '', explanation } = anomaly;
   const counted = formatAnomalyCount(anomaly);
   if (excusedBy === null) return `${counted}: ${explanation}`;
-  return `${counted}, ${excusedBy === 'promise' ? 'documented' : 'excused by --expect'}: ${excuse}`;
+  const known = isApplied ? 'excused by --expect' : 'known';
+  return `${counted}, ${excusedBy === 'promise' ? 'documented' : known}: ${excuse}`;
 }
 
 /** Formats the violations by kind for the terminal; empty if there are none. */
 export function describeAnomalies(
-  anomalies: readonly AnomalyKindTally[] = [],
-  losses?: LossCheck,
+  {
+    anomalies = [],
+    losses,
+  }: {
+    readonly anomalies?: readonly AnomalyKindTally[] | undefined;
+    readonly losses?: LossCheck | undefined;
+  },
+  isApplied: boolean,
 ): string {
   if (anomalies.length === 0) return '';
-  const lines = [...anomalies.map(describeAnomaly), ...describeLossCheck(losses)].map(
-    (line) => `  ${escapeToOneLine(line)}\n`,
-  );
+  const lines = [
+    ...anomalies.map((one) => describeAnomaly(one, isApplied)),
+    ...describeLossCheck(losses),
+  ].map((line) => `  ${escapeToOneLine(line)}\n`);
   return `\nviolations by kind:\n${lines.join('')}`;
 }
 

@@ -3,6 +3,7 @@ import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import type { DiagnosedOperation, Diagnosis, FindingDiagnosis } from '../../results/diagnosis.ts';
 import type { RunResults } from '../record.ts';
 import { formatAnomalyCount } from './anomalies.ts';
+import { nameCoveredViolations } from './excuses.ts';
 import { formatVictims } from './faults.ts';
 import { labelLines, limitLines, type SummaryLine, withPriority } from './fit-lines.ts';
 import { formatTable } from './table.ts';
@@ -39,8 +40,12 @@ export function listDiagnosisLines({ outcome }: RunResults, key: string | null):
 }
 
 /** Formats the counts as `14 × stale-read, 6 × stale-or-lost`. */
-export function formatDiagnosisCounts({ counts, isExcused }: Diagnosis): string {
-  return `${counts.map(formatAnomalyCount).join(', ')}${isExcused ? ', excused' : ''}`;
+export function formatDiagnosisCounts(
+  { counts, isExcused }: Diagnosis,
+  run: Pick<RunResults, 'outcome'>,
+): string {
+  const covered = isExcused ? [nameCoveredViolations(run, counts)] : [];
+  return [...counts.map(formatAnomalyCount), ...covered].join(', ');
 }
 
 /** Returns the facts that the summary of the diagnosis does not contain. */
@@ -145,7 +150,7 @@ export function explainDiagnosis(
       listFurtherFacts(diagnosis).map((fact) => `  ${fact}`),
     ),
     ...withPriority(3, typicalCause === null ? [] : [`  usual cause: ${typicalCause}`]),
-    ...withPriority(1, labelLines('violations', formatDiagnosisCounts(diagnosis))),
+    ...withPriority(1, labelLines('violations', formatDiagnosisCounts(diagnosis, run))),
     ...(isTimed ? labelLines('fault', fault, ...others) : []).map((text, i) => ({
       text,
       priority: 4 * i,

@@ -6,6 +6,7 @@ import { exitCodeOfFinding, findingHeadline, runHeadline } from '../cluster-find
 import { describeNodeExit, hasCrashed } from '../node-exit.ts';
 import type { RunResults } from '../record.ts';
 import { formatDiagnosisCounts } from './diagnosis.ts';
+import { suggestAllowDocumented } from './excuses.ts';
 import { describeAudit } from './audit.ts';
 import { describeUntestedFailover } from './faults.ts';
 import { exitCodeName } from './exit.ts';
@@ -132,7 +133,7 @@ export function summarizeViolations(run: RunResults): readonly SummaryLine[] {
   const { diagnoses = [], anomalies = [] } = run.outcome ?? {};
   const [first, ...others] = diagnoses;
   if (first === undefined) return [];
-  const titles = others.map((one) => `${one.title} (${formatDiagnosisCounts(one)})`);
+  const titles = others.map((one) => `${one.title} (${formatDiagnosisCounts(one, run)})`);
   const documented = anomalies.flatMap(({ excusedBy, excuse }) =>
     excusedBy === 'promise' ? (excuse ?? []) : [],
   );
@@ -144,6 +145,7 @@ export function summarizeViolations(run: RunResults): readonly SummaryLine[] {
       priority: 1 + i,
     })),
     ...withPriority(2, labelLines('documented', ...[...new Set(documented)].slice(0, 2))),
+    ...withPriority(1, labelLines('hint', ...suggestAllowDocumented(run))),
     ...withPriority(1, labelLines('windows', ...describeLossCheck(run.outcome?.losses))),
   ];
 }

@@ -112,7 +112,7 @@ function assessRunResult({ code, stdout, stderr }: ProcessResult): {
     summary,
     failure: [
       `exit ${code}`,
-      ...found.map(describeAnomaly),
+      ...found.map((one) => describeAnomaly(one, false)),
       formatGateFailures(stdout),
       stderr,
     ].join('\n'),
