@@ -13,6 +13,13 @@ def post(path, request):
         raise OSError(result)
     return result
 
+def decode(stored):
+    text = base64.b64decode(stored).decode(errors="replace")
+    try:
+        return json.loads(text)
+    except ValueError:
+        return text  # Gong reports the damaged value.
+
 def handle(body):
     global connection, serializable
     if body["type"] == "describe":
@@ -27,7 +34,7 @@ def handle(body):
     key = encode(body["key"])
     if body["type"] == "read":
         found = post("range", {"key": key, "serializable": serializable}).get("kvs")
-        return {"value": json.loads(base64.b64decode(found[0]["value"])) if found else None}
+        return {"value": decode(found[0].get("value", "")) if found else None}
     if body["type"] == "write":
         post("put", {"key": key, "value": encode(json.dumps(body["value"]))})
         return {}

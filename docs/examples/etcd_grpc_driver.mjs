@@ -46,7 +46,7 @@ const handlers = {
   },
   async read(body) {
     const { kvs } = await call(kv, 'range', { key: Buffer.from(body.key), serializable }, body);
-    return kvs.length === 0 ? { type: 'error', code: 20 } : { value: JSON.parse(kvs[0].value) };
+    return kvs.length === 0 ? { type: 'error', code: 20 } : { value: decode(kvs[0].value) };
   },
   async write(body) {
     await call(kv, 'put', { key: Buffer.from(body.key), value: encode(body.value) }, body);
@@ -65,6 +65,15 @@ const handlers = {
     return succeeded ? {} : { type: 'error', code: 22 };
   },
 };
+
+/** A damaged value stays text, so that Gong reports it. */
+function decode(bytes = Buffer.alloc(0)) {
+  try {
+    return JSON.parse(bytes);
+  } catch {
+    return String(bytes);
+  }
+}
 
 async function respond({ body }) {
   let reply;

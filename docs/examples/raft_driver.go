@@ -46,10 +46,10 @@ func encode(value json.RawMessage) any {
 }
 
 func decode(stored any) any {
-	if text, isPresent := stored.(string); isPresent {
+	if text, isPresent := stored.(string); isPresent && json.Valid([]byte(text)) {
 		return json.RawMessage(text)
 	}
-	return nil
+	return stored // A damaged value stays text, so that Gong reports it.
 }
 
 // call returns either the node's result or an error response.

@@ -29,6 +29,7 @@ export type {
 } from '../contracts/target.ts';
 export type { ServerAddress, ServerDefinition } from '../contracts/servers.ts';
 export type { NodeRole } from '../lib/roles.ts';
+export { decodeValue } from './decode-value.ts';
 export {
   type HttpAnswer,
   HttpClient,

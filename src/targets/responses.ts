@@ -1,3 +1,4 @@
+import type { Json } from '../../checker/index.ts';
 import type { ServedByMetadata } from '../contracts/client.ts';
 import type { MembershipConfig } from '../contracts/cluster.ts';
 import { nodeId } from '../contracts/names.ts';
@@ -17,6 +18,12 @@ export function tryParseJson(text: string): unknown {
   } catch {
     return undefined;
   }
+}
+
+/** Invalid JSON is recorded as a string, so that the checker reports it as never written. */
+export function parseStoredValue(text: string): Json {
+  const value = tryParseJson(text) as Json | undefined;
+  return value === undefined ? text : value;
 }
 
 /** Returns undefined for invalid JSON and for primitive values. */

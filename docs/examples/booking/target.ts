@@ -1,4 +1,4 @@
-import { HttpClient, type TargetDefinition } from 'gong/target';
+import { decodeValue, HttpClient, type TargetDefinition } from 'gong/target';
 
 export const target: TargetDefinition = {
   name: 'booking',
@@ -24,7 +24,7 @@ export const target: TargetDefinition = {
       async invoke(invocation, deadlineNs) {
         const request = { method: 'POST', path: '/', body: JSON.stringify(invocation) } as const;
         const { status, body } = await http.request(request, deadlineNs);
-        if (status === 200) return { type: 'ok', value: JSON.parse(body) };
+        if (status === 200) return { type: 'ok', value: decodeValue(body) };
         return { type: status === 421 ? 'fail' : 'info', error: body };
       },
       close: () => http.close(),

@@ -1,4 +1,10 @@
-import type { Answer, Invocation, NodeStatus, TargetDefinition } from 'gong/target';
+import {
+  type Answer,
+  decodeValue,
+  type Invocation,
+  type NodeStatus,
+  type TargetDefinition,
+} from 'gong/target';
 import { openRpc } from './rpc.ts';
 
 /** The first node creates the cluster, and the others join it. */
@@ -54,7 +60,7 @@ export const target: TargetDefinition = {
         const error = results.find((one) => one?.error !== undefined)?.error;
         if (error !== undefined) return { type: 'info', error };
         if (invocation.f === 'write') return { type: 'ok' };
-        return { type: 'ok', value: JSON.parse(results[0]?.rows?.[0]?.value ?? 'null') };
+        return { type: 'ok', value: decodeValue(results[0]?.rows?.[0]?.value ?? 'null') };
       },
       close: () => rpc[Symbol.dispose](),
     };

@@ -1,4 +1,4 @@
-import { HttpClient, type TargetDefinition } from 'gong/target';
+import { decodeValue, HttpClient, type TargetDefinition } from 'gong/target';
 
 export const target: TargetDefinition = {
   name: 'shop',
@@ -19,7 +19,7 @@ export const target: TargetDefinition = {
       async invoke(call, deadlineNs) {
         const request = { method: 'POST', path: '/', body: JSON.stringify(call) } as const;
         const { status, body } = await http.request(request, deadlineNs);
-        if (status === 200) return { type: 'ok', value: JSON.parse(body) };
+        if (status === 200) return { type: 'ok', value: decodeValue(body) };
         return { type: status === 409 ? 'fail' : 'info', error: body };
       },
       close: () => http.close(),

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { DAMAGED_COUNT } from '../../contracts/damaged-results.ts';
 import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
 import { checkText, formatEdn, summarizeVerdict } from './testing/check-text.ts';
 
@@ -81,6 +82,8 @@ describe('a counter', () => {
     ['wrong-sum', `n0 add 2; n1 add 10 info; n1 add -3 info; ${finalReads('9', '3')}`],
     ['wrong-sum', `n0 add 2; n1 add 10 info; ${finalReads('2', '3')}`],
     ['missing-sum', `n0 add 2; n1 incr 3 5; ${finalReads('5', '3')}`],
+    ['unsent-value', `n0 add 2; n0 read null ${DAMAGED_COUNT}; ${finalReads('2')}`],
+    ['unsent-value', `n0 add 2; ${finalReads(`${DAMAGED_COUNT}`)}`],
     ['excess-sum', `n0 add 2; n1 add 1 info; ${finalReads('4')}`],
     ['failed-update', `n0 add 2; n1 add 1 fail; ${finalReads('3')}`],
     ['unknown', `n0 add 2; ${finalReads('2', 'fail')}`],

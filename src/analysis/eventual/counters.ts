@@ -1,4 +1,5 @@
 import type { Operation } from '../../../checker/index.ts';
+import { DAMAGED_COUNT } from '../../contracts/damaged-results.ts';
 import { countValuesBelow } from '../../lib/binary-search.ts';
 import { PrefixMaximumIndex } from '../anomalies/running-maximum.ts';
 import { type Evidence, formatValue } from './anomalies.ts';
@@ -31,10 +32,15 @@ export const eventualCounter: EventualRules = defineObjectModel(
 );
 
 const amountOf = ({ input }: Operation): number => Number(input);
+const isDamaged = ({ output }: Operation): boolean => output === DAMAGED_COUNT;
 
 function checkCounter(object: ObjectHistory, context: CheckContext): ObjectOutcome {
   const { key, updates, failedUpdates, finalReads } = object;
   const { anomalies, checkBudget } = context;
+  for (const read of object.reads.filter(isDamaged)) {
+    const sentence = `a read on ${readerOf(read)} returned a value that is not an integer`;
+    anomalies.add('unsent-value', () => ({ key, sentence, operations: [read] }), undefined, key);
+  }
   const acknowledged = updates.filter(({ outcome }) => outcome === 'ok');
   const unknown = updates.filter(({ outcome }) => outcome !== 'ok');
   const sum = acknowledged.reduce((total, update) => total + amountOf(update), 0);
@@ -47,7 +53,7 @@ function checkCounter(object: ObjectHistory, context: CheckContext): ObjectOutco
       isMeasured: isGrowOnly,
     };
   const isPossible = toMembershipTest(possible);
-  const wrong = finalReads.filter(({ output }) => !isPossible(Number(output)));
+  const wrong = finalReads.filter((read) => !isDamaged(read) && !isPossible(Number(read.output)));
   // Among decrements, failed updates could explain almost any sum.
   const withFailed =
     wrong.length > 0 && isGrowOnly && addSubsets(possible, failedUpdates, checkBudget);

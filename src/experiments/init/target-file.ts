@@ -30,11 +30,9 @@ export function generateTargetFile(inputs: TargetFileInputs): string {
     ...(body === undefined ? [] : [`body: ${generateRequestBodyCode(body)}`]),
     ...(isJson ? [`headers: { 'content-type': 'application/json' }`] : []),
   ];
-  const value =
-    read.rest === undefined
-      ? 'JSON.parse(answer.body)'
-      : `JSON.parse(answer.body)${toOptionalChain(read.rest)} ?? null`;
-  return `import { type Answer, HttpClient, type TargetDefinition } from 'gong/target';
+  const fields = (read.rest?.split('.') ?? []).slice(1).map(toStringLiteral);
+  const value = `decodeValue(${['answer.body', ...fields].join(', ')})`;
+  return `import { type Answer, decodeValue, HttpClient, type TargetDefinition } from 'gong/target';
 
 /** Defines how Gong talks to this store. Values are encoded as JSON. */
 export const target: TargetDefinition = {
@@ -52,6 +50,7 @@ ${status === undefined ? generateReadProbe(read) : generateStatusProbe(status)}
           const answer = await http.request({ method: '${read.method}', path }, deadlineNs);
           if (answer.status === 404) return { type: 'ok', value: null };
           if (answer.status !== 200) return unclear(answer.status);
+          // Unlike JSON.parse, decodeValue keeps a damaged value, which Gong then reports.
           return { type: 'ok', value: ${value} };
         }
         const request = {

@@ -155,3 +155,15 @@ describe('the client translates state machine results into the results that each
     );
   });
 });
+
+test.each([
+  ['append-list', ['[??]']],
+  ['set', ['???']],
+  ['counter', -999_999_999_999_999],
+])('a damaged value keeps the form that the model %s requires', (model, value) => {
+  const response = { value: '???', applied: true, served: {} };
+  expect(responseToCompletion(model, { f: 'read', key: 'k', value: null }, response)).toEqual({
+    type: 'ok',
+    value,
+  });
+});

@@ -1,6 +1,7 @@
 import type { Json } from '../../../checker/index.ts';
 import { encodeBatch, type EncodedWrite, WRITE_BATCH } from '../../contracts/batch.ts';
 import type { Completion, Invocation, ServedByMetadata } from '../../contracts/client.ts';
+import { toCounterResult, toListResult } from '../../contracts/damaged-results.ts';
 import type { Command } from '../kv/commands.ts';
 import type { JsonResponseValue } from '../kv/datum.ts';
 import { TTL_MS_MAX } from '../kv/limits.ts';
@@ -99,8 +100,12 @@ const COUNTER_TRANSLATOR: OperationCallTranslator = {
     if (f === 'read') return { type: 'read', of: 'value', key };
     return typeof value === 'number' ? toCommandCall({ type: 'incr', key, by: value }) : undefined;
   },
-  result: (f, value, response) =>
-    f === 'read' ? (decodeStoredValue(response.value) ?? 0) : f === 'incr' ? response.value : value,
+  result(f, value, response) {
+    if (f === 'add') return value;
+    return toCounterResult(
+      f === 'read' ? (decodeStoredValue(response.value) ?? 0) : response.value,
+    );
+  },
 };
 
 /** A list is stored as one string: the JSON of each element, followed by a comma. */
@@ -114,7 +119,9 @@ const LIST_TRANSLATOR: OperationCallTranslator = {
 };
 
 function decodeList(value: JsonResponseValue): Json {
-  return typeof value === 'string' ? decodeStoredValue(`[${value.slice(0, -1)}]`) : value;
+  return toListResult(
+    typeof value === 'string' ? decodeStoredValue(`[${value.slice(0, -1)}]`) : value,
+  );
 }
 
 const SET_TRANSLATOR: OperationCallTranslator = {
@@ -125,7 +132,9 @@ const SET_TRANSLATOR: OperationCallTranslator = {
   },
   result(f, value, response) {
     if (f !== 'read') return value;
-    return Array.isArray(response.value) ? response.value.map(decodeStoredValue) : response.value;
+    return Array.isArray(response.value)
+      ? response.value.map(decodeStoredValue)
+      : toListResult(response.value);
   },
 };
 

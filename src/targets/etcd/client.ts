@@ -4,7 +4,7 @@ import type { ConnectOptions } from '../../contracts/target.ts';
 import { toStoreCall } from '../../raft/client/calls.ts';
 import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/session-client.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
-import { type JsonObject, tryParseJson } from '../responses.ts';
+import { type JsonObject, parseStoredValue, tryParseJson } from '../responses.ts';
 import type { EtcdCredentials } from './access.ts';
 import { type EtcdApiClient, asNumber, asObjects, fromBase64 } from './gateway.ts';
 import { KubernetesClient } from './kubernetes/client.ts';
@@ -87,7 +87,7 @@ export function connectTo(
     const found = await gateway.send('/v3/kv/range', body, deadlineNs);
     if (found.type !== 'answer') return { type: 'fail', error: found.error };
     const values = asObjects(found.response['kvs']).map(({ value }) =>
-      JSON.parse(fromBase64(value)),
+      parseStoredValue(fromBase64(value)),
     );
     return { type: 'ok', value: values, ...served(found.response) };
   }

@@ -8,7 +8,13 @@ import { isMultiKeyTransaction } from '../key-prefix.ts';
 import { isRecord, parseRespondingNode } from '../responses.ts';
 import { toStoreError } from '../store-error.ts';
 import { formatError } from './error-text.ts';
-import { isJson, type WrittenTypeTracker } from './values.ts';
+import {
+  interpretReadResult,
+  interpretReadStep,
+  OBSERVING_FUNCTIONS,
+  type ReadContext,
+} from './read-results.ts';
+import { isJson } from './values.ts';
 
 /** Operations whose result value must equal the invoked value. */
 const VALUE_ECHOING_FUNCTIONS = ['write', 'put', 'delete', 'cas'];
@@ -16,9 +22,7 @@ const VALUE_ECHOING_FUNCTIONS = ['write', 'put', 'delete', 'cas'];
 const LOCK_FUNCTIONS: readonly string[] = ['acquire', 'renew', 'release'];
 const SHOWN_VALUE_LENGTH_MAX = 300;
 
-export interface AnswerContext {
-  readonly model: string;
-  readonly written: WrittenTypeTracker;
+export interface AnswerContext extends ReadContext {
   /** See `Workload.resultFunctions`. */
   readonly resultFunctions?: readonly string[] | undefined;
 }
@@ -34,9 +38,10 @@ export function describeInvocation({ f, key, value }: Invocation): string {
 export function validateAnswer(
   invocation: Invocation,
   response: unknown,
-  { model, written, resultFunctions }: AnswerContext,
+  context: AnswerContext,
   bad: (why: string) => Error,
 ): Completion {
+  const { model, resultFunctions } = context;
   if (!isRecord(response)) throw bad('must be an object with a type');
   const responder = parseRespondingNode(response);
   const { type, error, isRedirected } = response;
@@ -48,21 +53,18 @@ export function validateAnswer(
   if (isModulePath(model))
     return { ...readCustomResult(invocation, response, resultFunctions, bad), ...served };
   const { applied } = response;
+  if (isMultiKeyTransaction(invocation)) {
+    if (applied === false) return { type: 'fail', error: 'not applied', ...responder };
+    const steps = validateTxnResult(invocation.value, response['value'], context, bad);
+    return { type, value: steps, ...served };
+  }
   const isDeclinedLock = applied === false && LOCK_FUNCTIONS.includes(invocation.f);
   const result =
     isDeclinedLock && response['value'] === undefined ? invocation.value : response['value'];
-  const value = validateResultValue(invocation, result, written, bad);
+  const value = validateResultValue(invocation, result, context, bad);
   // The transaction's condition did not hold.
-  if (invocation.f === 'txn' && applied === false) {
-    return isMultiKeyTransaction(invocation)
-      ? { type: 'fail', error: 'not applied', ...responder }
-      : { type, value, applied: false, ...served };
-  }
-  const problem = isMultiKeyTransaction(invocation)
-    ? findTxnResultProblem(model, invocation.value, response['value'])
-    : model === 'txn-kv'
-      ? findChangedStep(invocation.value, value)
-      : undefined;
+  if (invocation.f === 'txn' && applied === false) return { type, value, applied, ...served };
+  const problem = model === 'txn-kv' ? findChangedStep(invocation.value, value) : undefined;
   if (problem !== undefined) throw bad(problem);
   if (isDeclinedLock) return { type, value, applied, ...served };
   if (invocation.f !== 'cas') return { type, value, ...served };
@@ -88,7 +90,7 @@ function readCustomResult(
 function validateResultValue(
   { f, value: invoked }: Invocation,
   value: unknown,
-  written: WrittenTypeTracker,
+  context: AnswerContext,
   bad: (why: string) => Error,
 ): Json {
   if (VALUE_ECHOING_FUNCTIONS.includes(f)) {
@@ -96,11 +98,10 @@ function validateResultValue(
     throw bad(`must have the value passed to ${f}, or no value`);
   }
   if (value === undefined && invoked !== null) return invoked;
+  if (OBSERVING_FUNCTIONS.includes(f)) return interpretReadResult(f, value, context, bad);
   if (!isJson(value)) throw bad('must have a JSON value; use null for an absent key');
-  const unexpectedType = written.findUnwrittenType(value);
-  if (unexpectedType !== undefined) {
-    throw bad(`has a ${unexpectedType} value, but no ${unexpectedType} was ever written`);
-  }
+  const problem = context.written.describeUnwrittenType(value);
+  if (problem !== undefined) throw bad(problem);
   return value;
 }
 
@@ -116,29 +117,25 @@ function findChangedStep(invoked: Json, returned: Json): string | undefined {
 /**
  * Validates a custom client's transaction result. A client that drops a micro-operation or returns
  * numbers as strings would otherwise make the store look broken.
- *
- * @returns the problem, as the end of an error message, or undefined if the result is valid
  */
-function findTxnResultProblem(model: string, invoked: Json, returned: unknown): string | undefined {
-  if (!Array.isArray(invoked)) return undefined;
-  if (!Array.isArray(returned) || returned.length !== invoked.length) {
-    return 'must contain all micro-operations of the transaction, with the reads filled in';
-  }
-  const microOps = invoked as readonly (readonly Json[])[];
-  for (const [i, [operation, key, written]] of microOps.entries()) {
+function validateTxnResult(
+  invoked: Json,
+  returned: unknown,
+  context: AnswerContext,
+  bad: (why: string) => Error,
+): Json {
+  const microOps = (Array.isArray(invoked) ? invoked : []) as readonly (readonly Json[])[];
+  if (!Array.isArray(returned) || returned.length !== microOps.length)
+    throw bad('must contain all micro-operations of the transaction, with the reads filled in');
+  return microOps.map(([operation = null, key = null, written = null], i) => {
     const microOp: readonly unknown[] = Array.isArray(returned[i]) ? returned[i] : [];
     const [actualType, actualKey, value] = microOp;
-    if (actualType !== operation || actualKey !== key || (operation !== 'r' && value !== written)) {
-      return `changes micro-operation ${i + 1}; only reads may be filled in`;
-    }
-    if (operation !== 'r') continue;
-    if (model === 'list-append') {
-      if (Array.isArray(value) && value.every(Number.isInteger)) continue;
-      return `must read a list of integers in micro-operation ${i + 1}; use [] for an absent key`;
-    }
-    if (value !== null && !Number.isInteger(value)) {
-      return `must read an integer in micro-operation ${i + 1}; use null for an absent key`;
-    }
-  }
-  return undefined;
+    if (actualType !== operation || actualKey !== key || (operation !== 'r' && value !== written))
+      throw bad(`changes micro-operation ${i + 1}; only reads may be filled in`);
+    return [
+      operation,
+      key,
+      operation === 'r' ? interpretReadStep(i + 1, value, context, bad) : written,
+    ];
+  });
 }

@@ -1,8 +1,9 @@
 import { setImmediate as immediate } from 'node:timers/promises';
 import type { Client, Completion, Invocation } from '../../contracts/client.ts';
-import type { ClientDefinition } from '../../contracts/target.ts';
+import type { Answer, ClientDefinition } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
+import { decodeValue, findUndecodedBody } from '../decode-value.ts';
 import { isRecord } from '../responses.ts';
 import { toStoreError } from '../store-error.ts';
 import { type AnswerContext, describeInvocation, validateAnswer } from './answers.ts';
@@ -12,6 +13,8 @@ import { UserCodeTimeoutError, type UserCodeBoundary } from './user-code.ts';
 /** How far a client may overrun its deadline before it is abandoned. */
 const DEADLINE_GRACE_MS = 500;
 const CLOSE_TIMEOUT_MS = 1_000;
+/** These functions may need several requests, so one successful response does not show their outcome. */
+const CHANGING_READS: readonly string[] = ['txn', 'dequeue', 'incr'];
 
 /** Wraps a target file's client and enforces the contract that the harness relies on. */
 export class ContractCheckingClient implements Client {
@@ -51,14 +54,8 @@ export class ContractCheckingClient implements Client {
       );
     } catch (error) {
       await this[Symbol.asyncDispose]();
-      // Compare by name, because the target file may have its own copy of the class.
-      if (error instanceof Error && error.name === 'NeverSentError') {
-        return { type: 'fail', ...toStoreError(formatError(error)) };
-      }
-      if (error instanceof UserCodeTimeoutError) {
-        return { type: 'info', error: 'timed out: the client ignored its deadline' };
-      }
-      return { type: 'info', ...toStoreError(formatError(error)) };
+      response = this.#recoverDamagedRead(invocation, error);
+      if (response === undefined) return completionOfException(error);
     } finally {
       // Yield to the event loop, or a client that never waits would starve all others.
       if (!hasTurned()) await immediate();
@@ -76,6 +73,14 @@ export class ContractCheckingClient implements Client {
     } catch {
       // Errors from closing an abandoned connection do not matter.
     }
+  }
+
+  /** Returns the answer of a read that succeeded, but whose body the client could not parse. */
+  #recoverDamagedRead({ f }: Invocation, error: unknown): Answer | undefined {
+    // Only a function that has returned a written value is known to parse intact bodies.
+    const isRead = !CHANGING_READS.includes(f) && this.#context.written.hasReturnedWrittenValue(f);
+    const body = isRead ? findUndecodedBody(error) : undefined;
+    return body === undefined ? undefined : { type: 'ok', value: decodeValue(body) };
   }
 
   /** Connects, or returns a `fail` completion, because nothing was sent without a connection. */
@@ -117,9 +122,20 @@ export class ContractCheckingClient implements Client {
       code: 'GONG-E145',
       what: `${this.#code.file}: the result of ${operation} ${why}`,
       why: `invoke returned ${firstLine(formatValue(response))}`,
-      fix: 'convert the store\'s response in invoke; return { type: "info", error } for an unexpected one',
+      fix: "convert the store's response in invoke, so that reads return values as they were written",
     });
   }
+}
+
+function completionOfException(error: unknown): Completion {
+  // Compare by name, because the target file may have its own copy of the class.
+  if (error instanceof Error && error.name === 'NeverSentError') {
+    return { type: 'fail', ...toStoreError(formatError(error)) };
+  }
+  if (error instanceof UserCodeTimeoutError) {
+    return { type: 'info', error: 'timed out: the client ignored its deadline' };
+  }
+  return { type: 'info', ...toStoreError(formatError(error)) };
 }
 
 let turns = 0;

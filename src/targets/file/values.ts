@@ -24,6 +24,8 @@ type PrimitiveType = 'number' | 'string' | 'boolean';
  */
 export class WrittenTypeTracker {
   readonly #seen = new Set<PrimitiveType>();
+  /** The functions that have returned a written value. */
+  readonly #proven = new Set<string>();
   #hasLargeValue = false;
 
   get isEmpty(): boolean {
@@ -39,13 +41,30 @@ export class WrittenTypeTracker {
     else if (type !== undefined) this.#seen.add(type);
   }
 
-  /** Returns the value's type if values were written, but none of this type. */
-  findUnwrittenType(value: Json): PrimitiveType | undefined {
+  /** Whether the client has shown that it decodes the results of this function correctly. */
+  hasReturnedWrittenValue(f: string): boolean {
+    return this.#proven.has(f);
+  }
+
+  /** Records a result. Zero, false and '' show nothing, because a client may use them as defaults. */
+  recordReturnedValue(f: string, value: Json): void {
+    if (this.#proven.has(f)) return;
+    const parts: readonly Json[] = Array.isArray(value) ? value : [value];
+    const isWritten = (part: Json): boolean => {
+      const type = primitiveTypeOf(part);
+      return Boolean(part) && type !== undefined && this.#seen.has(type);
+    };
+    if (parts.some(isWritten)) this.#proven.add(f);
+  }
+
+  /** Returns the end of an error message if values were written, but none of this value's type. */
+  describeUnwrittenType(value: Json): string | undefined {
     // A large value explains a string, even a damaged one, but not a number in quotes.
     if (this.#hasLargeValue && typeof value === 'string' && !/^-?\d+$/.test(value))
       return undefined;
     const type = primitiveTypeOf(value);
-    return this.#seen.size === 0 || type === undefined || this.#seen.has(type) ? undefined : type;
+    if (this.#seen.size === 0 || type === undefined || this.#seen.has(type)) return undefined;
+    return `has a ${type} value, but no ${type} was ever written`;
   }
 }
 

@@ -2,7 +2,7 @@ import type { HttpRequest } from '../../contracts/target.ts';
 import { trimTrailingSlashes } from '../../lib/endpoint.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { Connection } from './connection.ts';
-import { lastRedirect, redirectTargets, responseListener } from './request-context.ts';
+import { lastResponse, redirectTargets, responseListener } from './request-context.ts';
 
 export interface HttpAnswer {
   readonly status: number;
@@ -84,6 +84,8 @@ export class HttpClient implements AsyncDisposable {
   async request(request: HttpRequest, deadlineNs: number): Promise<Required<HttpAnswer>> {
     const endMs = performance.now() + deadlineNs / MILLISECOND;
     let [origin, path, leftNs] = [this.#origin, `${this.#base}${request.path}`, deadlineNs];
+    const last = lastResponse.getStore() ?? {};
+    last.success = undefined;
     for (let redirects = 0; ; redirects++) {
       const sent = { ...request, path };
       const result = await this.#connectTo(origin).sendAndReadResponse(sent, leftNs);
@@ -92,8 +94,8 @@ export class HttpClient implements AsyncDisposable {
       const { status, body, location, rawHeaders = [] } = result;
       const answer = { status, body, headers: parseHeaders(rawHeaders) };
       responseListener.getStore()?.(sent, status);
-      const redirect = lastRedirect.getStore();
-      if (redirect !== undefined) redirect.origin = origin === this.#origin ? undefined : origin;
+      last.origin = origin === this.#origin ? undefined : origin;
+      if (status === 200) last.success = answer;
       if (location === undefined || !this.#followsRedirects) return answer;
       const next = URL.canParse(location, origin + path) ? new URL(location, origin + path) : null;
       const isUnexecuted =

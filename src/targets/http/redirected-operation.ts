@@ -1,6 +1,6 @@
 import type { Completion } from '../../contracts/client.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
-import { lastRedirect } from './request-context.ts';
+import { type LastResponse, lastResponse } from './request-context.ts';
 
 /**
  * Performs an operation of a target file, whose code does not see that its `HttpClient` followed a
@@ -10,8 +10,8 @@ export async function invokeNotingRedirect(
   invoke: () => Promise<Completion>,
   cluster: Pick<Cluster, 'nodes' | 'url'> | undefined,
 ): Promise<Completion> {
-  const redirect: { origin?: string } = {};
-  const completion = await lastRedirect.run(redirect, invoke);
+  const redirect: LastResponse = {};
+  const completion = await lastResponse.run(redirect, invoke);
   if (redirect.origin === undefined || completion.type !== 'ok') return completion;
   const { origin, host } = new URL(redirect.origin);
   const node = cluster?.nodes.find((one) => URL.parse(cluster.url(one))?.origin === origin);

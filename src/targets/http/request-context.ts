@@ -13,6 +13,14 @@ export const responseListener: AsyncLocalStorage<(request: HttpRequest, status: 
 export const redirectTargets: AsyncLocalStorage<ReadonlyMap<string, string>> =
   new AsyncLocalStorage();
 
-/** Holds the origin to which the last request of an operation was redirected, if it was. */
-export const lastRedirect: AsyncLocalStorage<{ origin?: string | undefined }> =
-  new AsyncLocalStorage();
+export interface LastResponse {
+  /** The origin to which the request was redirected, if it was. */
+  origin?: string | undefined;
+  /** The response, if it has arrived and has the status 200. */
+  success?:
+    | { readonly body: string; readonly headers: Readonly<Record<string, string>> }
+    | undefined;
+}
+
+/** Describes the response to the last request of an operation. */
+export const lastResponse: AsyncLocalStorage<LastResponse> = new AsyncLocalStorage();

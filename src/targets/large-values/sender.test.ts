@@ -190,7 +190,10 @@ test('a large value does not hide a client that returns numbers as strings', () 
   const written = new WrittenTypeTracker();
   const { text } = makeLargeValue(2, 1, 100);
   written.recordWrittenValue([1, text]);
-  expect([text, '1'].map((one) => written.findUnwrittenType(one))).toEqual([undefined, 'string']);
+  expect([text, '1'].map((one) => written.describeUnwrittenType(one))).toEqual([
+    undefined,
+    expect.stringContaining('a string value'),
+  ]);
 });
 
 test.each<[string, (text: string) => Json]>([

@@ -1,6 +1,7 @@
 import type { EncodedWrite } from '../../contracts/batch.ts';
 import type { Json } from '../../../checker/index.ts';
-import { tryParseJson } from '../responses.ts';
+import { toListResult } from '../../contracts/damaged-results.ts';
+import { parseStoredValue } from '../responses.ts';
 import { type QueryFunction, KV_TABLE_NAME, type SqlDriverAndDialect } from './wire.ts';
 
 const INSERT_SQL = `INSERT INTO ${KV_TABLE_NAME} (k, v) VALUES (?, ?)`;
@@ -22,7 +23,7 @@ export class Table {
 
   /** @param clause - SQL that follows the table's name */
   async read(key: string, clause?: string): Promise<Json> {
-    return parseValue((await this.#readValueText(key, clause)) ?? 'null');
+    return parseStoredValue((await this.#readValueText(key, clause)) ?? 'null');
   }
 
   /**
@@ -44,13 +45,14 @@ export class Table {
       ]);
       const scanned = rows.filter(([key]) => isScanned(String(key)));
       if (scanned.length >= count || rows.length < limit)
-        return scanned.slice(0, count).map(([, value]) => parseValue(String(value)));
+        return scanned.slice(0, count).map(([, value]) => parseStoredValue(String(value)));
     }
   }
 
   /** A list is stored with a comma before each element. */
   async readList(key: string): Promise<Json> {
-    return parseValue(`[${((await this.#readValueText(key)) ?? '').replace(/^,/, '')}]`);
+    const elements = ((await this.#readValueText(key)) ?? '').replace(/^,/, '');
+    return toListResult(parseStoredValue(`[${elements}]`));
   }
 
   async append(key: string, element: Json): Promise<void> {
@@ -109,10 +111,4 @@ export class Table {
 
 function formatSource(clause: string | undefined): string {
   return clause === undefined ? KV_TABLE_NAME : `${KV_TABLE_NAME} ${clause}`;
-}
-
-/** Invalid JSON is recorded as a string, so that the checker reports it as never written. */
-function parseValue(text: string): Json {
-  const value = tryParseJson(text) as Json | undefined;
-  return value === undefined ? text : value;
 }

@@ -1,4 +1,4 @@
-import { type Answer, HttpClient, type TargetDefinition } from 'gong/target';
+import { type Answer, decodeValue, HttpClient, type TargetDefinition } from 'gong/target';
 
 export const target: TargetDefinition = {
   // The operations that the client supports, and the store's consistency guarantee.
@@ -21,7 +21,7 @@ export const target: TargetDefinition = {
         if (f === 'read') {
           const { status, body } = await http.request({ method: 'GET', path }, deadlineNs);
           if (status === 404) return { type: 'ok', value: null };
-          return status === 200 ? { type: 'ok', value: JSON.parse(body) } : unclear(status);
+          return status === 200 ? { type: 'ok', value: decodeValue(body) } : unclear(status);
         }
         if (f === 'write') {
           const body = JSON.stringify(value);

@@ -1,4 +1,4 @@
-import { HttpClient, type TargetDefinition } from 'gong/target';
+import { decodeValue, HttpClient, type TargetDefinition } from 'gong/target';
 
 export const target: TargetDefinition = {
   nodes: 1,
@@ -22,7 +22,7 @@ export const target: TargetDefinition = {
         const { status, body } = await http.request({ ...request, path: `/kv/${key}` }, deadlineNs);
         if (f === 'read' && status === 404) return { type: 'ok', value: null };
         if (status >= 300) return { type: 'info', error: `status ${status}` };
-        return f === 'read' ? { type: 'ok', value: JSON.parse(body) } : { type: 'ok' };
+        return f === 'read' ? { type: 'ok', value: decodeValue(body) } : { type: 'ok' };
       },
       close: () => http.close(),
     };
