@@ -20,6 +20,8 @@ import { isJson } from './values.ts';
 const VALUE_ECHOING_FUNCTIONS = ['write', 'put', 'delete', 'cas'];
 /** Lock operations, which a store may decline with `applied: false`. */
 const LOCK_FUNCTIONS: readonly string[] = ['acquire', 'renew', 'release'];
+/** Every result of this model has a value, and the checker validates its form. */
+export const UNVALIDATED_MODEL = 'kubernetes';
 const SHOWN_VALUE_LENGTH_MAX = 300;
 
 export interface AnswerContext extends ReadContext {
@@ -50,7 +52,7 @@ export function validateAnswer(
   }
   if (type !== 'ok') throw bad("must have the type 'ok', 'fail' or 'info'");
   const served = { ...responder, ...(isRedirected === true && { isRedirected }) };
-  if (isModulePath(model))
+  if (isModulePath(model) || model === UNVALIDATED_MODEL)
     return { ...readCustomResult(invocation, response, resultFunctions, bad), ...served };
   const { applied } = response;
   if (isMultiKeyTransaction(invocation)) {
@@ -72,7 +74,7 @@ export function validateAnswer(
   return { type, value, ...(applied ? {} : { applied }), ...served };
 }
 
-/** Under a custom model, no function has a built-in meaning. */
+/** Under a custom model or `UNVALIDATED_MODEL`, no function has its usual meaning. */
 function readCustomResult(
   { f }: Invocation,
   { value, applied = true }: Readonly<Record<string, unknown>>,

@@ -342,3 +342,15 @@ test.each([null, 500])('a declined acquire with the lease %o needs no value', as
     applied: false,
   });
 });
+
+test('in the model kubernetes, a delete has a result of its own, and may be declined', async () => {
+  const answer = { type: 'ok', value: { revision: 8 }, applied: false } as const;
+  const { target } = targetWith({ connect: () => ({ invoke: async () => answer }) });
+  const client = target.connect('x:', {
+    readMode: 'default',
+    model: 'kubernetes',
+    inSessions: false,
+  });
+  const invocation = { f: 'delete', key: 'k', value: { name: 'pod-0', mod: 3 } };
+  expect(await client.invoke(invocation, SECOND)).toEqual(answer);
+});

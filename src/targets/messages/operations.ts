@@ -12,7 +12,12 @@ import {
   type RequestOutcome,
 } from '../../lib/message.ts';
 import { isModulePath } from '../../lib/module-path.ts';
-import { type AnswerContext, describeInvocation, validateAnswer } from '../file/answers.ts';
+import {
+  type AnswerContext,
+  describeInvocation,
+  UNVALIDATED_MODEL,
+  validateAnswer,
+} from '../file/answers.ts';
 import { isMultiKeyTransaction } from '../key-prefix.ts';
 import { parseRespondingNode } from '../responses.ts';
 import { toStoreError } from '../store-error.ts';
@@ -29,8 +34,6 @@ const RESULT_FIELDS: ReadonlyMap<string, string> = new Map([
 const READ_FUNCTIONS = ['read', 'get', 'watch', 'scan'];
 /** The functions with a condition. A store may decline them, and the checker verifies that. */
 const CONDITIONAL_FUNCTIONS = ['cas', 'txn', 'acquire', 'renew', 'release'];
-/** Every result of this model has a value, and the checker validates its form. */
-const UNVALIDATED_MODEL = 'kubernetes';
 
 /** How a program spells keys. */
 export interface KeyEncoding {
