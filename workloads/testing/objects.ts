@@ -2,6 +2,9 @@ import type { Json } from '../../checker/index.ts';
 import { ReferenceNamespace, INJECTABLE_BUG_NAMES } from '../../checker/testing/namespace.ts';
 import type { Invocation } from '../../src/contracts/client.ts';
 import { MILLISECOND, SECOND } from '../../src/lib/duration.ts';
+import { getOrCreate } from '../../src/lib/get-or-create.ts';
+import { type MicroOp, microOpsOf } from '../transactions.ts';
+import { type Draft, VersionedCells } from './versions.ts';
 
 /** The intermittent store bugs that each workload must detect. */
 export const STORE_BUGS_BY_WORKLOAD: Readonly<Record<string, readonly string[]>> = {
@@ -42,51 +45,60 @@ export interface OperationResult {
   readonly error?: string;
 }
 
-interface LockState {
-  token: number;
-  holder: number | undefined;
-  untilNs: number;
-}
+/** The holder's token, or 0 for a free lock, follows the latest token. */
+type LockState = readonly [token: number, holder: number, untilNs: number];
 
 /**
- * An in-memory store for every model that workloads use. It applies each operation immediately and
- * correctly unless a flaw triggers. It shares no code with the checker's models or the reference
- * store.
+ * The objects of every model that workloads use. Each operation is correct unless a flaw triggers.
+ * The class shares no code with the checker's models or the reference store.
  */
 export class InMemoryStore {
+  readonly cells: VersionedCells;
   readonly #options: InMemoryStoreOptions;
-  readonly #cells = new Map<string, Json>();
-  readonly #before = new Map<string, Json>();
-  readonly #writtenNs = new Map<string, number>();
-  readonly #lists = new Map<string, Json[]>();
-  readonly #locks = new Map<string, LockState>();
+  /** A namespace has no versions, so its operations take effect without a commit. */
   readonly #namespaces = new Map<string, ReferenceNamespace>();
 
-  constructor(parts: InMemoryStoreOptions) {
-    this.#options = parts;
+  constructor(options: InMemoryStoreOptions) {
+    this.#options = options;
+    this.cells = new VersionedCells(options.now);
   }
 
-  /** @param model - the name of a checker model */
+  /** Applies an operation at once. @param model - the name of a checker model */
   perform(model: string, invocation: Invocation): OperationResult {
+    const draft = this.cells.begin();
+    const result = this.execute(model, invocation, draft);
+    this.cells.commit(draft.changes);
+    return result;
+  }
+
+  /** Computes the result of an operation, and leaves its changes in the draft. */
+  execute(model: string, invocation: Invocation, draft: Draft): OperationResult {
     const { f, key = '', value } = invocation;
     switch (model) {
       case 'counter':
-        return this.#applyCounterOp(f, key, value);
+        return this.#applyCounterOp(draft, f, key, value);
       case 'append-list':
       case 'set':
       case 'queue':
-        return this.#applyCollectionOp(model, f, key, value);
+        return this.#applyCollectionOp(draft, model, invocation);
       case 'kubernetes': {
-        const namespace = this.#namespaces.get(key) ?? new ReferenceNamespace(this.#options.isDue);
-        this.#namespaces.set(key, namespace);
-        return namespace.call(f, value) ?? { value, error: 'lease not found' };
+        const create = () => new ReferenceNamespace(this.#options.isDue);
+        const response = getOrCreate(this.#namespaces, key, create).call(f, value);
+        return response ?? { value, error: 'lease not found' };
       }
       case 'lease-lock':
-        return this.#applyLockOp(f, key, value);
+        return this.#applyLockOp(draft, f, key, value);
       case 'txn-kv':
-        return this.#applyTransaction(key, value);
+        return this.#applyConditionalTransaction(draft, key, microOpsOf(value));
+      case 'list-append':
+      case 'rw-transactions':
+        return applyTransaction(draft, microOpsOf(value), model === 'list-append' ? [] : null);
+      case 'unique-ids':
+        return this.#applyCounterOp(draft, 'incr', key, 1);
+      case 'echo':
+        return { value };
       default:
-        return this.#applyRegisterOp(f, key, value);
+        return this.#applyRegisterOp(draft, f, key, value);
     }
   }
 
@@ -94,135 +106,149 @@ export class InMemoryStore {
     return this.#options.isDue(flaw);
   }
 
-  #write(key: string, value: Json): void {
-    this.#before.set(key, this.#cells.get(key) ?? null);
-    this.#writtenNs.set(key, this.#options.now());
-    if (!this.#isDue('lost-write')) this.#cells.set(key, value);
+  #write(draft: Draft, key: string, value: Json): void {
+    draft.set(key, this.#isDue('lost-write') ? draft.get(key) : value);
   }
 
-  #read(key: string): Json {
-    const ageNs = this.#options.now() - (this.#writtenNs.get(key) ?? Infinity);
-    if (ageNs > LOST_WRITE_AGE_NS && this.#isDue('forgotten')) this.#cells.delete(key);
-    const from = this.#before.has(key) && this.#isDue('stale-read') ? this.#before : this.#cells;
-    return from.get(key) ?? null;
+  #read(draft: Draft, key: string): Json {
+    const ageNs = this.#options.now() - (this.cells.findChangeNs(key) ?? Infinity);
+    if (ageNs > LOST_WRITE_AGE_NS && this.#isDue('forgotten')) draft.set(key, null);
+    return this.#readUnless('stale-read', draft, key);
   }
 
-  #applyRegisterOp(f: string, key: string, value: Json): OperationResult {
-    const found = this.#cells.get(key) ?? null;
+  /** With the flaw, returns the value before the last change. */
+  #readUnless(flaw: string, draft: Draft, key: string): Json {
+    const isOld = this.cells.findChangeNs(key) !== undefined && this.#isDue(flaw);
+    return isOld ? this.cells.readPrevious(key) : draft.get(key);
+  }
+
+  #applyRegisterOp(draft: Draft, f: string, key: string, value: Json): OperationResult {
     switch (f) {
       case 'read':
       case 'get':
-        return { value: this.#read(key) };
+        return { value: this.#read(draft, key) };
       case 'delete':
-        if (!this.#isDue('deleted-comes-back')) this.#write(key, null);
+        if (!this.#isDue('deleted-comes-back')) this.#write(draft, key, null);
         return { value };
       case 'append': {
         const tail = stringOrEmpty(value);
         const twice = this.#isDue('appended-twice') ? tail : '';
-        this.#write(key, stringOrEmpty(found) + tail + twice);
+        this.#write(draft, key, stringOrEmpty(draft.get(key)) + tail + twice);
         return { value };
       }
       case 'cas': {
         const [from, to] = value as readonly [Json, Json];
-        if (from !== found && !this.#isDue('cas-of-another-value')) {
-          return { value, applied: false };
-        }
-        this.#write(key, to);
-        return { value };
+        const found = draft.get(key);
+        const flaw = from === null ? 'create-overwrites' : 'cas-of-another-value';
+        if (from !== found && !this.#isDue(flaw)) return { value, applied: false };
+        this.#write(draft, key, to);
+        return { value, applied: true };
       }
       default:
-        this.#write(key, value);
+        this.#write(draft, key, value);
         return { value };
     }
   }
 
-  #applyCounterOp(f: string, key: string, value: Json): OperationResult {
-    if (f === 'read') return { value: this.#read(key) ?? 0 };
+  #applyCounterOp(draft: Draft, f: string, key: string, value: Json): OperationResult {
+    if (f === 'read') return { value: this.#read(draft, key) ?? 0 };
     const by = Number(value);
-    const sum = Number(this.#cells.get(key) ?? 0) + by;
+    const sum = Number(draft.get(key) ?? 0) + by;
     const twice = this.#isDue('counted-twice') ? by : 0;
-    if (!this.#isDue('not-counted')) this.#write(key, sum + twice);
+    if (!this.#isDue('not-counted')) this.#write(draft, key, sum + twice);
     return { value: sum };
   }
 
   /** Performs an operation on a list, set or queue. */
-  #applyCollectionOp(model: string, f: string, key: string, value: Json): OperationResult {
-    const inside = this.#lists.get(key) ?? [];
-    this.#lists.set(key, inside);
+  #applyCollectionOp(draft: Draft, model: string, invocation: Invocation): OperationResult {
+    const { f, key = '', value } = invocation;
+    const inside = listOrEmpty(draft.get(key));
     if (f === 'read' || f === 'watch') {
       const isStale = inside.length > 1 && this.#isDue('stale-read');
       const isMade = inside.length > 0 && this.#isDue('from-nowhere');
       const all = inside.slice(0, isStale ? -2 : inside.length);
       return { value: [...all, ...(isMade ? [1_000_000] : [])] };
     }
-    if (f === 'dequeue') return this.#dequeue(inside);
+    if (f === 'dequeue') return this.#dequeue(draft, key, inside);
     if (this.#isDue('lost-write')) return { value };
     const isFirst = model !== 'queue' && inside.length > 0 && this.#isDue('out-of-order');
-    if (isFirst) inside.unshift(value);
-    else inside.push(value);
-    if (this.#isDue('appended-twice')) inside.push(value);
+    const changed = isFirst ? [value, ...inside] : [...inside, value];
+    draft.set(key, this.#isDue('appended-twice') ? [...changed, value] : changed);
     return { value };
   }
 
-  #dequeue(inside: Json[]): OperationResult {
+  #dequeue(draft: Draft, key: string, inside: readonly Json[]): OperationResult {
     const at = inside.length > 1 && this.#isDue('out-of-order') ? 1 : 0;
     const value = inside[at] ?? null;
-    if (value !== null && this.#isDue('given-twice')) return { value };
-    inside.splice(at, inside.length > 1 && this.#isDue('lost') ? 2 : 1);
+    if (value === null || this.#isDue('given-twice')) return { value };
+    draft.set(key, inside.toSpliced(at, inside.length > 1 && this.#isDue('lost') ? 2 : 1));
     return { value };
   }
 
-  #applyLockOp(f: string, key: string, value: Json): OperationResult {
+  #applyLockOp(draft: Draft, f: string, key: string, value: Json): OperationResult {
     const nowNs = this.#options.now();
-    const lock = this.#locks.get(key) ?? { token: 0, holder: undefined, untilNs: 0 };
-    this.#locks.set(key, lock);
-    if (lock.untilNs <= nowNs) lock.holder = undefined;
+    const [latest, last, untilNs] = (draft.get(key) ?? [0, 0, 0]) as LockState;
+    const holder = untilNs <= nowNs ? 0 : last;
     const until = (time: Json): number =>
       time === null ? Infinity : nowNs + Number(time) * MILLISECOND;
     if (f === 'acquire') {
-      const isHeld = lock.holder !== undefined && !this.#isDue('two-hold');
+      const isHeld = holder !== 0 && !this.#isDue('two-hold');
       if (isHeld || this.#isDue('refused-while-free')) return { value: null, applied: false };
-      if (lock.token === 0 || !this.#isDue('same-token')) lock.token++;
-      if (lock.token > 2 && this.#isDue('smaller-token')) lock.token -= 2;
-      lock.holder = lock.token;
-      lock.untilNs = until(value);
-      return { value: lock.token };
+      let token = latest === 0 || !this.#isDue('same-token') ? latest + 1 : latest;
+      if (token > 2 && this.#isDue('smaller-token')) token -= 2;
+      draft.set(key, [token, token, until(value)]);
+      return { value: token };
     }
     const [named, time] = f === 'renew' ? (value as readonly [Json, Json]) : [value, null];
-    if (lock.holder !== named) {
+    if (holder === 0 || holder !== named)
       return this.#isDue('old-token-accepted') ? { value } : { value, applied: false };
-    }
-    if (f === 'release') lock.holder = undefined;
-    else lock.untilNs = until(time);
+    draft.set(key, f === 'release' ? [latest, 0, 0] : [latest, holder, until(time)]);
     return { value };
   }
 
-  #applyTransaction(group: string, value: Json): OperationResult {
-    const parts = value as readonly (readonly [string, string, Json])[];
+  #applyConditionalTransaction(
+    draft: Draft,
+    group: string,
+    parts: readonly MicroOp[],
+  ): OperationResult {
     const at = (letter: string): string => `${group}/${letter}`;
-    const holds = parts.every(([kind, letter, wanted]) => {
-      const isOld = this.#before.has(at(letter)) && this.#isDue('compared-with-old');
-      const found = (isOld ? this.#before : this.#cells).get(at(letter)) ?? null;
-      return kind !== 'if' || found === wanted;
-    });
-    if (!holds) return { value, applied: false };
+    const holds = parts.every(
+      ([kind, letter, wanted]) =>
+        kind !== 'if' || this.#readUnless('compared-with-old', draft, at(letter)) === wanted,
+    );
+    if (!holds) return { value: parts, applied: false };
     const isHalf = this.#isDue('half');
     let changes = 0;
-    const isSeenInPart = this.#isDue('seen-in-part');
     const answers = parts.map(([kind, letter, its]): Json => {
       if (kind === 'if') return [kind, letter, its];
       if (kind === 'read') {
-        // Show key "a" as it was before its last change, and the others as they are.
-        const isOld = isSeenInPart && letter === 'a' && this.#before.has(at(letter));
-        return [kind, letter, (isOld ? this.#before : this.#cells).get(at(letter)) ?? null];
+        // The flaw shows the first key as it was before its last change, and the others as they are.
+        const key = at(letter);
+        const found =
+          letter === 'a' ? this.#readUnless('seen-in-part', draft, key) : draft.get(key);
+        return [kind, letter, found];
       }
       const isTooMuch = typeof its === 'number' && this.#isDue('overdrawn');
       const left = isTooMuch ? its - 1_000 : its;
-      if (changes++ === 0 || !isHalf) this.#write(at(letter), kind === 'delete' ? null : left);
+      if (changes++ === 0 || !isHalf)
+        this.#write(draft, at(letter), kind === 'delete' ? null : left);
       return [kind, letter, its];
     });
     return { value: answers };
   }
+}
+
+function applyTransaction(draft: Draft, parts: readonly MicroOp[], absent: Json): OperationResult {
+  const value = parts.map(([kind, key, its]): Json => {
+    if (kind === 'r') return [kind, key, draft.get(key) ?? absent];
+    draft.set(key, kind === 'append' ? [...listOrEmpty(draft.get(key)), its] : its);
+    return [kind, key, its];
+  });
+  return { value };
+}
+
+function listOrEmpty(value: Json): readonly Json[] {
+  return Array.isArray(value) ? value : [];
 }
 
 function stringOrEmpty(value: Json): string {

@@ -1,4 +1,3 @@
-import type { Json } from '../../../checker/index.ts';
 import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import { withRestarts } from '../../clusters/restarts.ts';
@@ -19,6 +18,7 @@ import type {
 import { type Link, nodeId, type NodeId } from '../../contracts/names.ts';
 import type { NodeStatus, Target, TargetAdmin } from '../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { FakeData, isReadOnly, type Session } from './fake-data.ts';
 import { FakeClockAndResourceFaults } from './fake-machine.ts';
 
 /** How long a membership change takes: it needs two log entries. */
@@ -37,12 +37,11 @@ interface LinkFaultInterval {
   toNs: number;
 }
 
-/** An in-memory store for tests. It elects leaders, needs a quorum, and is linearizable. */
+/** An in-memory store for tests. It elects leaders and needs a quorum. Its `data` decides the answers. */
 export class FakeStore {
   readonly nodes: readonly NodeId[];
   readonly #clock: Clock;
   readonly #spares: readonly NodeId[];
-  readonly #data = new Map<string, Json>();
   readonly #pids = new Map<NodeId, number>();
   readonly #paused = new Set<NodeId>();
   /** All link faults, including healed ones. A cut has an infinite delay. */
@@ -61,6 +60,8 @@ export class FakeStore {
   #term = 1;
   #lostSinceNs: number | undefined;
   #hooked = 0;
+  /** By default, the store is linearizable. */
+  data: FakeData;
   /** When true, no leader is elected any more. */
   blocksElections = false;
   /** The nodes that do not respond to probes. */
@@ -83,6 +84,7 @@ export class FakeStore {
 
   constructor(clock: Clock, count: number, spares: number = 0) {
     this.#clock = clock;
+    this.data = new FakeData(clock);
     this.nodes = Array.from({ length: count + spares }, (_, i) => nodeId(`n${i + 1}`));
     this.#voters = this.nodes.slice(0, count);
     this.#spares = this.nodes.slice(count);
@@ -135,6 +137,7 @@ export class FakeStore {
     kill: async (node) => {
       this.#pids.delete(node);
       this.#paused.delete(node);
+      this.data.crash();
     },
     stop: async (node) => this.#pids.delete(node),
     start: async (node) => void this.#pids.set(node, this.#nextPid++),
@@ -329,16 +332,25 @@ export class FakeStore {
     return { id: node, ...claim, leader: this.#leader, commitIndex: lastApplied, lastApplied, pid };
   }
 
-  client(node: NodeId): Client {
+  client(node: NodeId, model: string = 'cas-register'): Client {
     this.openClients++;
+    const session: Session = { model, position: Infinity };
     return {
-      invoke: (invocation, deadlineNs) => this.#serveOperation(node, invocation, deadlineNs),
+      invoke: (invocation, deadlineNs) =>
+        this.#serveOperation(node, session, invocation, deadlineNs),
       [Symbol.asyncDispose]: async () => void this.openClients--,
     };
   }
 
+  /** Responds with an error after the usual latency. */
+  async refuse(error: string): Promise<Completion> {
+    await this.#clock.sleep(this.latencyNs);
+    return { type: 'fail', error };
+  }
+
   async #serveOperation(
     node: NodeId,
+    session: Session,
     invocation: Invocation,
     deadlineNs: number,
   ): Promise<Completion> {
@@ -356,26 +368,9 @@ export class FakeStore {
       await this.#clock.sleep(deadlineNs - (this.#clock.now() - beganNs));
       return { type: 'info', error: 'timeout' };
     }
-    return {
-      type: 'ok',
-      ...this.#applyOperation(invocation),
-      servedBy: this.#leader,
-      term: this.#term,
-    };
-  }
-
-  #applyOperation({ f, key = '', value }: Invocation): { value: Json; applied?: boolean } {
-    const current = this.#data.get(key) ?? null;
-    if (f === 'read') return { value: current };
-    this.#index++;
-    if (f === 'write') {
-      this.#data.set(key, value);
-      return { value };
-    }
-    const [from, to] = Array.isArray(value) ? value : [];
-    if (from !== current) return { value, applied: false };
-    this.#data.set(key, to);
-    return { value, applied: true };
+    if (!isReadOnly(invocation)) this.#index++;
+    const served = { servedBy: this.#leader, term: this.#term };
+    return { ...(await this.data.serve(session, invocation)), ...served };
   }
 
   #canReachNode(from: NodeId, to: NodeId): boolean {
@@ -464,6 +459,6 @@ function includesLink(links: readonly Link[], { from, to }: Link): boolean {
   return links.some((link) => link.from === from && link.to === to);
 }
 
-function nodeIdFromUrl(url: string): NodeId {
+export function nodeIdFromUrl(url: string): NodeId {
   return nodeId(url.replace('fake://', ''));
 }

@@ -1,0 +1,246 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Json } from '../../../checker/index.ts';
+import { InMemoryStore, type OperationResult } from '../../../workloads/testing/objects.ts';
+import type { Draft } from '../../../workloads/testing/versions.ts';
+import { microOpsOf } from '../../../workloads/transactions.ts';
+import type { Completion, Invocation } from '../../contracts/client.ts';
+import type { Clock } from '../../contracts/clock.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
+import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
+import { toStoreError } from '../../targets/store-error.ts';
+
+/** A deviation from linearizability. The promise of a store decides whether it is a freedom or a bug. */
+export type Behaviour =
+  /** An operation that only reads sees an earlier state. */
+  | 'stale-reads'
+  /** Like `stale-reads`, but a client never sees a state before its own last operation. */
+  | 'session-reads'
+  /** A transaction reads the state at its start, and aborts if another has changed a key that it writes. */
+  | 'snapshots'
+  /** Each read of a transaction sees some committed state. */
+  | 'unrepeatable-reads'
+  /** An update computes its result, and stores it a moment later without a check. */
+  | 'racy-updates'
+  /** A compare-and-set that expects an absent key always succeeds. */
+  | 'create-overwrites'
+  | 'lost-writes'
+  | 'failed-writes'
+  | 'repeated-writes'
+  /** Only the first change of a transaction takes effect. */
+  | 'torn-transactions'
+  | 'invented-values'
+  /** A read of a value returns the empty string. */
+  | 'empty-values'
+  /** A read of a number returns text. */
+  | 'mistyped-values'
+  /** A crash loses the writes of `Conduct.windowNs`. */
+  | 'loses-window'
+  | 'erases-everything';
+
+export interface Conduct {
+  readonly seed: string;
+  readonly freedoms: readonly Behaviour[];
+  /** With a bug, a twin that has only the freedoms gets the same requests. */
+  readonly bug?: Behaviour | undefined;
+  /** The longest lag of a stale read. */
+  readonly lagNs: number;
+  readonly windowNs: number;
+  /** The longest time from the start of a snapshot to the commit, and from there to the response. */
+  readonly latencyNs: number;
+}
+
+/** The state of one client. */
+export interface Session {
+  readonly model: string;
+  /** The last commit that the client may have seen. A new client may have seen all. */
+  position: number;
+}
+
+const LINEARIZABLE_CONDUCT: Conduct = {
+  seed: '',
+  freedoms: [],
+  lagNs: 0,
+  windowNs: 0,
+  latencyNs: 0,
+};
+const RACE_NS = MILLISECOND;
+/** The share of the operations that an occasional behaviour affects. */
+const AFFECTED_SHARE = 0.2;
+/** A client that has never returned a value correctly has a mistake of its own. */
+const CORRECT_VALUES_MIN = 5;
+const INVENTED_NUMBER = 987_654_321;
+const READ_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get', 'watch', 'list']);
+
+export function isReadOnly({ f, value }: Invocation): boolean {
+  if (f !== 'txn') return READ_FUNCTIONS.has(f);
+  return microOpsOf(value).every(([kind]) => kind === 'r' || kind === 'read');
+}
+
+/** An operation with its random choices, which are the same for a store and its twin. */
+interface Request {
+  readonly session: Session;
+  readonly invocation: Invocation;
+  /** The time of the state that a stale read sees. */
+  readonly staleNs: number;
+  readonly isAffected: boolean;
+}
+
+/** The data of a `FakeStore`, and the way in which it answers. */
+export class FakeData {
+  /** The number of answers that differed from those of the twin. */
+  differences = 0;
+  /** The value of `differences` at the first crash. */
+  differencesBeforeCrash: number | undefined;
+  readonly #clock: Clock;
+  readonly #conduct: Conduct;
+  readonly #random: SeededRandomGenerator;
+  readonly #own: DataCopy;
+  readonly #twin: DataCopy | undefined;
+
+  constructor(clock: Clock, conduct: Conduct = LINEARIZABLE_CONDUCT) {
+    const { freedoms, bug, seed } = conduct;
+    this.#clock = clock;
+    this.#conduct = conduct;
+    this.#random = makeRandom(seed);
+    this.#own = new DataCopy(clock, new Set(bug === undefined ? freedoms : [...freedoms, bug]));
+    this.#twin = bug === undefined ? undefined : new DataCopy(clock, new Set(freedoms));
+  }
+
+  async serve(session: Session, invocation: Invocation): Promise<Completion> {
+    const [{ lagNs, latencyNs }, random] = [this.#conduct, this.#random];
+    const staleNs = this.#clock.now() - random.integer(0, lagNs);
+    const request = { session, invocation, staleNs, isAffected: random.float() < AFFECTED_SHARE };
+    const [finish, finishTwin] = [this.#own.begin(request), this.#twin?.begin(request)];
+    if (!isReadOnly(invocation)) {
+      if (this.#own.has('snapshots')) await this.#clock.sleep(random.integer(0, latencyNs));
+      if (this.#own.has('racy-updates')) await this.#clock.sleep(RACE_NS);
+    }
+    const completion = finish();
+    if (finishTwin !== undefined && !isDeepStrictEqual(completion, finishTwin()))
+      this.differences++;
+    session.position = this.#own.position;
+    await this.#clock.sleep(random.integer(0, latencyNs));
+    return completion;
+  }
+
+  crash(): void {
+    this.differencesBeforeCrash ??= this.differences;
+    for (const copy of [this.#own, this.#twin]) copy?.crash(this.#conduct.windowNs);
+  }
+}
+
+class DataCopy {
+  readonly #clock: Clock;
+  readonly #behaviours: ReadonlySet<Behaviour>;
+  readonly #objects: InMemoryStore;
+  #crashes = 0;
+  #valuesRead = 0;
+
+  constructor(clock: Clock, behaviours: ReadonlySet<Behaviour>) {
+    this.#clock = clock;
+    this.#behaviours = behaviours;
+    this.#objects = new InMemoryStore({
+      now: () => clock.now(),
+      isDue: (flaw) => flaw === 'create-overwrites' && behaviours.has(flaw),
+    });
+  }
+
+  get position(): number {
+    return this.#objects.cells.position;
+  }
+
+  has(behaviour: Behaviour): boolean {
+    return this.#behaviours.has(behaviour);
+  }
+
+  crash(windowNs: number): void {
+    this.#crashes++;
+    const { cells } = this.#objects;
+    if (this.has('erases-everything')) cells.forgetAfter(-Infinity);
+    else if (this.has('loses-window')) cells.forgetAfter(this.#clock.now() - windowNs);
+  }
+
+  /** Starts an operation, and returns the function that ends it. */
+  begin(request: Request): () => Completion {
+    const [start, crashes] = [this.position, this.#crashes];
+    if (isReadOnly(request.invocation)) return () => this.#read(request);
+    return () =>
+      crashes === this.#crashes ? this.#update(request, start) : { type: 'fail', error: 'aborted' };
+  }
+
+  #read(request: Request): Completion {
+    const { session, invocation, staleNs, isAffected } = request;
+    const { cells } = this.#objects;
+    const floor = this.has('session-reads') ? session.position : Infinity;
+    const last = Math.max(cells.findPositionAt(staleNs), this.has('stale-reads') ? 0 : floor);
+    const draft = this.has('unrepeatable-reads')
+      ? this.#beginMixed(request)
+      : cells.begin(() => last);
+    const result = this.#objects.execute(session.model, invocation, draft);
+    const { value } = result;
+    const isCorrupt = value !== null && ++this.#valuesRead > CORRECT_VALUES_MIN && isAffected;
+    return toCompletion(isCorrupt ? { value: this.#corrupt(invocation, value) } : result);
+  }
+
+  /** Every second key shows an earlier state. A list that gets an append must be current. */
+  #beginMixed({ invocation, staleNs }: Request): Draft {
+    const { cells } = this.#objects;
+    const appends = microOpsOf(invocation.value).filter(([kind]) => kind === 'append');
+    let reads = 0;
+    return cells.begin((key) =>
+      appends.some((one) => one[1] === key) || reads++ % 2 === 1
+        ? Infinity
+        : cells.findPositionAt(staleNs),
+    );
+  }
+
+  #corrupt({ f }: Invocation, value: Json): Json {
+    if (this.has('empty-values')) return '';
+    if (this.has('mistyped-values')) return '\0\0\0';
+    if (!this.has('invented-values')) return value;
+    if (f !== 'txn') return invent(value);
+    return microOpsOf(value).map(([kind, key, read]) => [kind, key, invent(read)]);
+  }
+
+  /** Whether another update has changed a key that this one reads and writes. Other races are legal orders. */
+  #hasLostRace({ session, invocation }: Request, start: number): boolean {
+    const [{ cells }, read] = [this.#objects, new Set<string>()];
+    const draft = cells.begin((key) => {
+      read.add(key);
+      return start;
+    });
+    this.#objects.execute(session.model, invocation, draft);
+    return draft.changes.keys().some((key) => read.has(key) && cells.hasChangedAfter(key, start));
+  }
+
+  #update(request: Request, start: number): Completion {
+    const { session, invocation, isAffected } = request;
+    const { cells } = this.#objects;
+    const isSnapshot = this.has('snapshots');
+    const isRacy = this.has('racy-updates') && this.#hasLostRace(request, start);
+    const draft =
+      this.has('unrepeatable-reads') && !isRacy
+        ? this.#beginMixed(request)
+        : cells.begin(() => (isRacy || isSnapshot ? start : Infinity));
+    const completion = toCompletion(this.#objects.execute(session.model, invocation, draft));
+    const { changes } = draft;
+    if (isSnapshot && !isRacy && changes.keys().some((key) => cells.hasChangedAfter(key, start)))
+      return { type: 'fail', error: 'write conflict' };
+    const shows = (one: Behaviour): boolean => isAffected && changes.size > 0 && this.has(one);
+    // A dequeue that has no effect, or two, would be a duplicate or a loss of another kind.
+    const isWrite = invocation.f !== 'dequeue';
+    if (isWrite && shows('lost-writes')) return completion;
+    cells.commit(shows('torn-transactions') ? new Map(changes.entries().take(1)) : changes);
+    if (isWrite && shows('repeated-writes')) this.#objects.perform(session.model, invocation);
+    return shows('failed-writes') ? { type: 'fail', error: 'refused' } : completion;
+  }
+}
+
+function invent(value: Json): Json {
+  if (Array.isArray(value)) return [...value, INVENTED_NUMBER];
+  return typeof value === 'string' ? 'invented' : INVENTED_NUMBER;
+}
+
+function toCompletion({ error, ...result }: OperationResult): Completion {
+  return error === undefined ? { type: 'ok', ...result } : { type: 'fail', ...toStoreError(error) };
+}
