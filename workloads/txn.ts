@@ -34,6 +34,7 @@ export const txn: Workload = makeKeyGroupWorkload({
   name: 'txn',
   about: 'transactions that compare, read and write several keys at once',
   finds: 'partial, lost or duplicated transactions, comparisons against stale state',
+  check: 'key-groups',
   settings: [
     READ_SHARE_SETTING,
     KEY_COUNT_SETTING,

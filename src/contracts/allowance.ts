@@ -40,17 +40,21 @@ const REAL_TIME_LEVELS: ReadonlySet<IsolationLevel> = new Set([
   'strict-serializable',
 ]);
 
+export function levelAllowsLag(isolation: IsolationLevel | undefined): boolean {
+  return isolation !== undefined && !REAL_TIME_LEVELS.has(isolation);
+}
+
 /** The plan of a run and the analysis of a stored run both get their allowance here. */
 export function deriveAllowance<P extends Permission>({
   hasWeakReads,
   permissions,
-  isolation = 'strict-serializable',
+  isolation,
 }: AllowanceSources<P>): Allowance<P> {
   const naming = (kind: AnomalyKind): readonly P[] =>
     permissions.filter(({ allows }) => allows?.includes(kind) === true);
   const stale = naming('stale-read');
   return {
-    hasWeakReads: hasWeakReads || stale.length > 0 || !REAL_TIME_LEVELS.has(isolation),
+    hasWeakReads: hasWeakReads || stale.length > 0 || levelAllowsLag(isolation),
     stale,
     lost: permissions.filter(allowsLoss),
     // Beside `lost-write`, `duplicate` names a consequence of the loss.

@@ -198,7 +198,7 @@ export interface Workload {
    */
   readonly laggingModel?: string;
   /**
-   * The check of the history: `dependencies` or `balances` for an isolation level, or the name of a
+   * The check of the history: `dependencies`, `balances` or `key-groups` for an isolation level, or the name of a
    * check of the whole history, for which `model` only tells the clients which kind of object they
    * use. The path of a workload file stands for its invariants and its model. By default, each key
    * is checked for linearizability.

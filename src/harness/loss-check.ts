@@ -1,4 +1,4 @@
-import { MODELS } from '../../checker/index.ts';
+import { type IsolationLevel, MODELS } from '../../checker/index.ts';
 import { hasClassificationRules } from '../analysis/anomalies/classify-key.ts';
 import { FINAL_READ_ROUNDS_MIN } from '../analysis/anomalies/convergence.ts';
 import type { Invocation } from '../contracts/client.ts';
@@ -6,15 +6,17 @@ import type { NodeId } from '../contracts/names.ts';
 import type { Workload, WorkloadOptions } from '../contracts/workload.ts';
 import { awaitAllSettled } from '../lib/await-all-settled.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
+import { getOrCreate } from '../lib/get-or-create.ts';
 import { isReservedClient } from '../results/reserved-clients.ts';
+import { MissedCommitDetector } from './commit-log.ts';
 import { AtRiskKeyRetainer, type AtRiskKeyRetainerOptions } from './exposed-keys.ts';
 import { type FinalReadsOptions, readFromEveryNode } from './interpreter/final-reads.ts';
 import type { ClientDependencies } from './interpreter/ports.ts';
 import { KeySample } from './key-sample.ts';
 import { isMarkerKey } from './marker-keys.ts';
 import type { FinishedOperation } from './recorder.ts';
-import { UnreadKeyTracker } from './unread-keys.ts';
-import { MissedWriteDetector } from './write-log.ts';
+import { listKeys, UnreadKeyTracker } from './unread-keys.ts';
+import { MissedWriteDetector, type WriteLog } from './write-log.ts';
 import { needsOf } from '../analysis/checks/table.ts';
 
 const SUSPECT_KEYS_MAX = 256;
@@ -46,6 +48,10 @@ const CHECKER_SEARCH_BYTES_MAX = 64 * 1024 ** 2;
 export interface LossCheckOptions extends Omit<AtRiskKeyRetainerOptions, 'mutations'> {
   readonly workload: Workload;
   readonly load: WorkloadOptions;
+  /** The level to check; undefined if the workload is not checked for isolation. */
+  readonly isolation?: IsolationLevel | undefined;
+  /** Receives the keys whose reads still miss a write when their repetition ends. */
+  readonly onMissingWrites?: ((keys: readonly string[]) => void) | undefined;
   /** Whether the run plans any fault. */
   readonly hasFaults: boolean;
   readonly hasAudit?: boolean;
@@ -99,7 +105,7 @@ export class LostWriteProber {
   readonly #options: LossCheckOptions;
   readonly #isQueue: boolean;
   readonly #exposed: AtRiskKeyRetainer | undefined;
-  readonly #writes: MissedWriteDetector | undefined;
+  readonly #writes: WriteLog | undefined;
   readonly #suspects = new KeySample(SUSPECT_KEYS_MAX, (key) => this.#releaseKey(key));
   /** A store may lose data without any fault, long after the workload has left a key. */
   readonly #old = new KeySample(OLD_KEYS_MAX, (key) => this.#releaseKey(key));
@@ -123,15 +129,17 @@ export class LostWriteProber {
 
   constructor(options: LossCheckOptions) {
     this.#options = options;
-    const { workload, hasFaults, hasAudit = false, workloads = 1 } = options;
+    const { workload, isolation, hasFaults, hasAudit = false, workloads = 1 } = options;
     this.unreadKeys = new UnreadKeyTracker(workload, options.load);
     const markersMax = MARKER_KEYS_MAX[hasAudit ? 'audited' : 'plain'] / workloads;
     this.#markers = new KeySample(markersMax, (key) => this.#releaseKey(key));
-    const model = needsOf(workload).isPerKey ? MODELS.get(workload.model) : undefined;
+    const { isPerKey, hasLevels } = needsOf(workload);
+    const model = (isPerKey ?? hasLevels) ? MODELS.get(workload.model) : undefined;
     this.#isQueue = model?.structure === 'queue';
-    if (model === undefined || !hasClassificationRules(model)) return;
-    if (model.functions.includes('acquire')) return;
-    if (!this.#isQueue) this.#writes = new MissedWriteDetector(model);
+    if (isolation !== undefined) this.#writes = new MissedCommitDetector(isolation);
+    else if (model === undefined || !hasClassificationRules(model)) return;
+    else if (model.functions.includes('acquire')) return;
+    else if (!this.#isQueue) this.#writes = new MissedWriteDetector(model);
     if (!hasFaults) return;
     const release = (key: string): void => this.#retireKey(key);
     this.#exposed = new AtRiskKeyRetainer({ ...options, mutations: workload.mutations, release });
@@ -234,8 +242,7 @@ export class LostWriteProber {
       await this.#readInParallel(this.unreadKeys.planRetries(KEYS_PER_RETRY_BATCH), {
         ...options,
         nodes: selectNodes(),
-        // The keys may belong to several epochs, which no session may link.
-        startsSession: ({ key }) => key === undefined,
+        startsSession: mayChangeEpoch,
         ...(onServed && { onServed }),
       });
       if (this.unreadKeys.count < before) [servedNs, pauseNs] = [clock.now(), REREAD_PAUSE_NS];
@@ -307,6 +314,8 @@ export class LostWriteProber {
     const limitNs = (): number =>
       Math.min(settledNs() + patienceNs, startNs + CONVERGENCE_TIMEOUT_NS);
     await runWithDeadline(limitNs, options, (step) => this.#awaitConvergence(settledNs, step));
+    if (this.hasMissingWrites && !options.signal.aborted)
+      this.#options.onMissingWrites?.([...this.#missing.keys()]);
   }
 
   #retireKey(key: string): void {
@@ -355,7 +364,7 @@ export class LostWriteProber {
       const beganNs = clock.now();
       for (const each of batch) each.rounds++;
       const reads = batch.map(({ read }) => read);
-      await this.#readInParallel(reads, options);
+      await this.#readInParallel(reads, { ...options, startsSession: mayChangeEpoch });
       await this.#updateMissingWrites(options);
       const isLast =
         batch.length === all.length && all.every(({ rounds }) => rounds >= FINAL_READ_ROUNDS_MIN);
@@ -365,7 +374,10 @@ export class LostWriteProber {
 
   /** Evaluates the reads of the last round. A key without a successful read keeps its state. */
   async #updateMissingWrites({ clock, signal }: ExtraFinalReadOptions): Promise<void> {
-    const byKey = Map.groupBy(this.#reads ?? [], ({ invocation }) => invocation.key ?? '');
+    const byKey = new Map<string, FinishedOperation[]>();
+    for (const read of this.#reads ?? []) {
+      for (const key of listKeys(read.invocation)) getOrCreate(byKey, key, () => []).push(read);
+    }
     this.#reads = [];
     const writes = this.#writes;
     if (writes === undefined) return;
@@ -378,7 +390,8 @@ export class LostWriteProber {
       const [first] = reads;
       if (signal.aborted || first === undefined) break;
       const known = this.#missing.get(key);
-      const missing = known ?? { read: first.invocation, rounds: 1, values: new Set<string>() };
+      const read = known?.read ?? this.#narrowRead(first.invocation, key);
+      const missing = known ?? { read, rounds: 1, values: new Set<string>() };
       const valuesBefore = missing.values.size;
       for (const { completion } of reads) {
         if (completion.type === 'ok') missing.values.add(JSON.stringify(completion.value));
@@ -392,6 +405,12 @@ export class LostWriteProber {
         this.#stalenessNs = Math.max(this.#stalenessNs, writes.oldestMissedWriteAgeNs(key) ?? 0);
       }
     }
+  }
+
+  /** A transaction that reads several keys is repeated for each key that misses a write. */
+  #narrowRead(read: Invocation, key: string): Invocation {
+    const { workload, load } = this.#options;
+    return read.key === undefined ? (workload.finalReadsFor(key, load)[0] ?? read) : read;
   }
 
   async #readInParallel(
@@ -409,6 +428,11 @@ export class LostWriteProber {
       ),
     );
   }
+}
+
+/** The keys of transactions may belong to several epochs, which no session may link. */
+function mayChangeEpoch({ key }: Invocation): boolean {
+  return key === undefined;
 }
 
 function interleave(first: readonly string[], second: readonly string[]): readonly string[] {

@@ -10,7 +10,22 @@ import type { FinishedOperation } from './recorder.ts';
 const WRITES_PER_COMPACTION = 256;
 
 /** Stores the mutations of keys that may get a final read, to detect a read that misses one. */
-export class MissedWriteDetector {
+export interface WriteLog {
+  trackReadOrWrite(operation: FinishedOperation): void;
+  deleteKey(key: string): void;
+  countWrites(key: string): number;
+  /** Returns the age of the oldest write that the key's last read missed, if it missed any. */
+  oldestMissedWriteAgeNs(key: string): number | undefined;
+  /** Returns whether each of these successful reads of the key misses an acknowledged or observed write. */
+  allReadsMissWrite(
+    key: string,
+    reads: readonly FinishedOperation[],
+    limits: SearchLimits,
+  ): Promise<boolean>;
+}
+
+/** The `WriteLog` of keys that are checked against a model. */
+export class MissedWriteDetector implements WriteLog {
   readonly #model: Model;
   /** Only register keys can stay in use for the whole run, so only their logs are compacted. */
   readonly #isRegister: boolean;
@@ -58,7 +73,6 @@ export class MissedWriteDetector {
     return this.#mutations.get(key)?.length ?? 0;
   }
 
-  /** Returns the age of the oldest write that the key's last read missed, if it missed any. */
   oldestMissedWriteAgeNs(key: string): number | undefined {
     const last = this.#lastReads.get(key);
     if (last === undefined) return undefined;
@@ -70,7 +84,6 @@ export class MissedWriteDetector {
     return oldest && read.invoke - oldest.return;
   }
 
-  /** Returns whether each of these successful reads of the key misses an acknowledged or observed write. */
   allReadsMissWrite(
     key: string,
     reads: readonly FinishedOperation[],
@@ -116,7 +129,7 @@ function dropOverwrittenWrites(log: readonly FinishedOperation[]): FinishedOpera
 }
 
 /** Converts an operation for the checker, using timestamps as positions in the history. */
-function toCheckerOperation(finished: FinishedOperation): Operation {
+export function toCheckerOperation(finished: FinishedOperation): Operation {
   const { process, node, invocation, completion, invokedNs, completedNs } = finished;
   const ok = completion.type === 'ok' ? completion : undefined;
   const returnTime = ok === undefined ? Infinity : completedNs;

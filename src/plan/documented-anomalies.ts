@@ -1,6 +1,7 @@
 import { ISOLATION_LEVELS } from '../../checker/index.ts';
 import { DECLARED_FAULT_SHAPE } from '../../nemesis/custom.ts';
 import { nemeses } from '../../nemesis/index.ts';
+import { levelAllowsLag } from '../contracts/allowance.ts';
 import type { Weakness } from '../contracts/anomaly.ts';
 import { FAULT_EFFECTS, isFaultEffect } from '../contracts/fault-effects.ts';
 import type { ConsistencyPromise, Target } from '../contracts/target.ts';
@@ -22,8 +23,8 @@ export function documentedAnomalies(
   const hasWeakReads =
     [...weaker, ...weaknesses].some(({ allows }) => allows.includes('stale-read')) ||
     !ISOLATION_LEVELS.some((level) => level === (promise.isolation ?? level));
-  // The run is checked at the target's isolation level, which already accounts for stale reads.
-  const hasLevel = needsOf(workload).hasLevels === true && promise.isolation !== undefined;
+  // The run is checked at the target's isolation level, which may already allow stale reads.
+  const hasLevel = needsOf(workload).hasLevels === true && levelAllowsLag(promise.isolation);
   const applicable = weaker.filter(({ allows }) =>
     allows.some((kind) => !hasLevel || (kind !== 'stale-read' && kind !== 'stale-or-lost')),
   );

@@ -98,13 +98,13 @@ test('--read-mode stale weakens the consistency promise and selects the lagging 
   expect(selectModel(register, system.promise)).toBe('cas-register');
 });
 
-test('a weak SQL level excuses violations of txn, but none of bank, which is checked at that level', async () => {
+test('a weak SQL level excuses no violations of txn or bank, which are checked at that level', async () => {
   const describeWeaknesses = async (name: string) => {
     const given = flags({ target: 'postgres', set: ['postgres.isolation=repeatable-read'] });
     const plan = await planFlat({ ...given, workload: name });
     return describeDocumentedAnomalies(plan, plan.readMode);
   };
-  expect(await describeWeaknesses('txn')).toContain('no serial order');
+  expect(await describeWeaknesses('txn')).toBeUndefined();
   expect(await describeWeaknesses('bank')).toBeUndefined();
 });
 

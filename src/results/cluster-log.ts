@@ -168,6 +168,8 @@ export type ClusterEvent = { readonly time: number } & (
   | ({ readonly type: 'fault' } & FaultRecord)
   /** Written after the final reads of a run that waits for its nodes to catch up. */
   | ({ readonly type: 'catch-up' } & CatchUpRecord)
+  /** The repeated final reads of transactions on these keys still missed a write when they ended. */
+  | { readonly type: 'missing-writes'; readonly keys: readonly string[] }
   /** Written when the audit has ended. */
   | ({ readonly type: 'audit' } & AuditRecord)
   /** Written before the cluster stops, if the nodes ran under the system call filter. */

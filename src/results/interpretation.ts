@@ -27,7 +27,7 @@ export interface IsolationCheckMode extends CheckModeOrigin {
   readonly isolation: IsolationLevel;
   /** The names of the tolerated anomalies. Absent without `--allow`. */
   readonly allow?: readonly string[];
-  readonly objects: 'lists' | 'registers' | 'balances';
+  readonly objects: 'lists' | 'registers' | 'balances' | 'key-groups';
   /** False if the history does not record when transactions started. */
   readonly hasRealTime: boolean;
 }

@@ -3,10 +3,10 @@ import type { Violation } from './diagnosis.ts';
 
 export interface RunIsolationResult extends IsolationResult {
   /**
-   * The checking method. Bank balances can refute a level but not prove one, so with `balances` no
-   * level is true and `strongest` is empty.
+   * The checking method. Only `dependencies` can prove a level. With the others, no level is true and
+   * `strongest` is empty.
    */
-  readonly by: 'dependencies' | 'balances';
+  readonly by: 'dependencies' | 'balances' | 'key-groups';
   /** Present if the history was checked in epochs. `gong check` reports only their numbers. */
   readonly epochs?: EpochCounts & Partial<EpochReadCoverage>;
 }

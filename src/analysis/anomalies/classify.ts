@@ -102,14 +102,15 @@ export async function classifyTransactions(
   result: RunIsolationResult,
   run: RunEvidence,
 ): Promise<readonly ViolationGroup[]> {
-  const [allowance, isOfBalances] = [new AnalysisBudget(run), result.by === 'balances'];
-  const columns = isOfBalances ? undefined : await readColumns(run, allowance);
+  const [allowance, hasKeyGroups] = [new AnalysisBudget(run), result.by !== 'dependencies'];
+  const columns = hasKeyGroups ? undefined : await readColumns(run, allowance);
   const matcher = new PatternMatcher(run.cluster, run.hasWeakReads, columns);
+  const { hasWeakReads } = run.allowance;
   const violations = columns
-    ? classifyWithLostWrites(result, columns, { ...run, matcher }, allowance)
+    ? classifyWithLostWrites(result, columns, { ...run, hasWeakReads, matcher }, allowance)
     : // Without the history, a stale read cannot be distinguished from a lost write.
       listIsolationViolations(result, matcher).map((each): ViolationGroup =>
-        each.kind === 'stale-or-lost' && !isOfBalances ? { ...each, kind: 'other' } : each,
+        each.kind === 'stale-or-lost' && !hasKeyGroups ? { ...each, kind: 'other' } : each,
       );
   return completeTallies(violations, [], matcher);
 }

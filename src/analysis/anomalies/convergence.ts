@@ -20,7 +20,7 @@ export function selectConclusiveFinalReads(
 }
 
 /** Whether the run repeated these final reads of a key while it waited for the nodes to converge. */
-export function wereRepeated(finalReads: readonly Operation[]): boolean {
+export function wereRepeated(finalReads: readonly Pick<Operation, 'node'>[]): boolean {
   const byNode = Map.groupBy(finalReads, ({ node }) => node);
   return byNode.values().some(({ length }) => length >= FINAL_READ_ROUNDS_MIN);
 }

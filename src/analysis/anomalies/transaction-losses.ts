@@ -1,6 +1,11 @@
 import { type Columns, Cursor } from '../../../checker/index.ts';
 import { canonicalJson } from '../../../checker/internal.ts';
-import { type FinalReadsInterval, isInvokedIn, listFinalRounds } from './convergence.ts';
+import {
+  type FinalReadsInterval,
+  isInvokedIn,
+  listFinalRounds,
+  wereRepeated,
+} from './convergence.ts';
 import {
   toCanonicalValues,
   transactionStepsOf,
@@ -44,7 +49,7 @@ function findLostWrites(
   const writes: TransactionWrite[] = [];
   const finals = new Map<
     string,
-    { id: number; nodes: Set<string | undefined>; values: Set<string> }
+    { id: number; reads: { node: string | undefined }[]; values: Set<string> }
   >();
   const lastReads = new Map<string, number>();
   let hasLists = false;
@@ -57,8 +62,8 @@ function findLostWrites(
       if (stepType !== 'r')
         writes.push({ id, invoke, return: end, key, value: canonicalJson(value) });
       else if (outcome === 'ok' && isInvokedIn(options, { invokeTime })) {
-        const final = finals.get(key) ?? { id, nodes: new Set(), values: new Set() };
-        final.nodes.add(node);
+        const final = finals.get(key) ?? { id, reads: [], values: new Set() };
+        final.reads.push({ node });
         for (const each of toCanonicalValues(value)) final.values.add(each);
         finals.set(key, final);
       } else if (outcome === 'ok') {
@@ -75,8 +80,8 @@ function findLostWrites(
     if (final === undefined) return [];
     const shown = keyWrites.filter(({ value }) => final.values.has(value));
     const others = keyWrites.filter(({ value }) => !final.values.has(value));
-    // Final reads of transactions are not repeated, so a single weak read may just be stale.
-    const isConclusive = !options.hasWeakReads || final.nodes.size > 1;
+    // All nodes may lag, so weak reads prove a loss only if the run has waited for the write.
+    const isConclusive = !options.hasWeakReads || wereRepeated(final.reads);
     if (hasLists) {
       const newest = shown.reduce((max, { invoke }) => Math.max(max, invoke), -1);
       // A list that contains a later append but not this append cannot be merely stale.

@@ -10,6 +10,7 @@ import {
 import { assert } from '../../lib/assert.ts';
 import { UNBOUNDED_SEARCH_LIMITS } from './testing/simulated-run.ts';
 import { type Step, buildSequentialHistory } from './testing/steps.ts';
+import { FINAL_READ_ROUNDS_MIN } from './convergence.ts';
 import { classifyWithLostWrites } from './transactions.ts';
 
 type Access = readonly [word: string, key: string, value: Json];
@@ -88,9 +89,20 @@ test('an unacknowledged append that was read and that every node then misses is 
     txn(read([1])),
   ];
   expect(classifySteps('strict-serializable', steps, true)).toEqual(['1 stale-or-lost']);
-  expect(
-    classifySteps('strict-serializable', [...steps, { ...txn(read([1])), node: 'n2' }], true),
-  ).toContain('1 dirty-read');
+  const repeated = Array.from({ length: FINAL_READ_ROUNDS_MIN }, () => txn(read([1])));
+  expect(classifySteps('strict-serializable', [...steps, ...repeated], true)).toContain(
+    '1 dirty-read',
+  );
+});
+
+test('weak final reads on two nodes prove a lost write only if they were repeated', () => {
+  const round = ['n1', 'n2'].map((node) => ({ ...txn(read([1])), node }));
+  const steps = [txn(append(1)), txn(append(2)), 'final' as const, ...round];
+  expect(classifySteps('strict-serializable', steps, true)).toEqual(['1 stale-or-lost']);
+  const repeated = Array.from({ length: FINAL_READ_ROUNDS_MIN }, () => round).flat();
+  expect(classifySteps('strict-serializable', [...steps, ...repeated], true)).toEqual([
+    '1 lost-write',
+  ]);
 });
 
 test('a write to a register is lost if the final read has an older value', () => {

@@ -37,6 +37,7 @@ const KIND_BY_ANOMALY_NAME: ReadonlyMap<string, AnomalyKind> = new Map([
   ['dirty-update', 'failed-write-visible'],
   ['G1b', 'dirty-read'],
   ['G1c', 'dirty-read'],
+  ['lost-write', 'lost-write'],
   ['lost-update', 'lost-update'],
   ['G-single', 'read-skew'],
   ['non-monotonic-read', 'read-skew'],
@@ -45,11 +46,13 @@ const KIND_BY_ANOMALY_NAME: ReadonlyMap<string, AnomalyKind> = new Map([
   ['wrong-total', 'read-skew'],
   ['G-nonadjacent', 'long-fork'],
   ['G2-item', 'write-skew'],
-  // These cycles exist only because a transaction missed one that had completed before it began.
-  ...['G-single', 'G-nonadjacent', 'G2-item'].flatMap((cycle): [string, AnomalyKind][] => [
-    [`${cycle}-process`, 'stale-or-lost'],
-    [`${cycle}-realtime`, 'stale-or-lost'],
-  ]),
+  // These anomalies exist only because a transaction missed one that had completed before it began.
+  ...['G-single', 'G-nonadjacent', 'G2-item', 'stale-read'].flatMap(
+    (cycle): [string, AnomalyKind][] => [
+      [`${cycle}-process`, 'stale-or-lost'],
+      [`${cycle}-realtime`, 'stale-or-lost'],
+    ],
+  ),
 ]);
 
 /** The anomaly kinds that a lost transaction cannot cause. */
@@ -131,7 +134,9 @@ function separateLostWrites(
   return [
     { kind: 'lost-write', key: null, f: 'txn', count: lost.length, explanation, tallies },
     ...reported.filter((one) => !mayFollowFromLoss(one)),
-    ...listIsolationViolations(rest, matcher, conditions).filter(mayFollowFromLoss),
+    ...listIsolationViolations(rest, matcher, conditions).filter(
+      (one) => mayFollowFromLoss(one) && one.kind !== 'lost-write',
+    ),
   ];
 }
 

@@ -1,11 +1,13 @@
 import { ANOMALY_NAMES, normalizeName } from '../../../checker/startup.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
-/** The anomalies of lists and registers, and those of the workload `bank`. */
+/** The anomalies of lists and registers, and those of the workloads `bank` and `txn`. */
 export const TOLERABLE_ANOMALIES: readonly string[] = [
   ...ANOMALY_NAMES,
   'unwritten-balance',
   'wrong-total',
+  'stale-read-process',
+  'stale-read-realtime',
 ];
 
 /** Common names that cover only some anomalies of a kind, which Gong cannot separate from the rest. */

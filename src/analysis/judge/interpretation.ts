@@ -89,15 +89,14 @@ export function chooseRunModelOrIsolation(
   const allow = choice.allow ?? (isolation === recorded ? run.allow : undefined);
   if (isolation !== undefined && needsOf(run).hasLevels !== true)
     throw notApplicableError('--isolation', model);
-  // A bank is strictly serializable if and only if it is linearizable, which its model checks
+  // A key group is strictly serializable if and only if it is linearizable, which its model checks
   // fully.
-  const isStrictBank = check === 'balances' && isolation === STRICT_SERIALIZABLE;
-  if (isolation === undefined || isStrictBank) {
+  const hasGroups = check === 'balances' || check === 'key-groups';
+  if (isolation === undefined || (hasGroups && isolation === STRICT_SERIALIZABLE)) {
     if (allow !== undefined) throw notApplicableError('--allow', model);
     return { type: 'linearizability', model, decidedBy: 'run', isIndependent: false };
   }
-  const objects =
-    check === 'balances' ? 'balances' : model === 'list-append' ? 'lists' : 'registers';
+  const objects = hasGroups ? check : model === 'list-append' ? 'lists' : 'registers';
   return {
     type: 'isolation',
     isolation,

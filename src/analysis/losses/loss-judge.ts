@@ -187,7 +187,7 @@ export class LossJudge {
         history,
         verdict: this.#recorded.verdict,
         checkFile: run.checkFile,
-        weakReadsEndNs: run.hasWeakReads ? run.finalReadsNs : -Infinity,
+        weakReadsEndNs: run.allowance.hasWeakReads ? run.finalReadsNs : -Infinity,
       };
       const {
         verdict,

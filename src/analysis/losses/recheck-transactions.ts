@@ -1,17 +1,20 @@
 import {
   columnsOf,
   type HistoryEvent,
+  type Json,
   type Operation,
   transactionsOf,
 } from '../../../checker/index.ts';
 import { assert } from '../../lib/assert.ts';
+import { isReadStep, parseSteps } from '../anomalies/committed-writes.ts';
 import type { ReadWriteValueExtractor } from '../anomalies/provenance.ts';
 import { listVersions } from '../anomalies/transaction-misses.ts';
 import { listOperations } from '../eventual/history.ts';
 import type { LoadedHistory } from '../histories/read.ts';
 import type { AnalysisBudget } from '../judge/analysis-budget.ts';
-import { BankIsolationChecker } from '../judge/isolation/balances.ts';
 import { checkIsolationLevels } from '../judge/isolation/decide.ts';
+import { judgeKeyGroups } from '../judge/isolation/key-groups.ts';
+import { addLostWrites } from '../judge/isolation/lost-writes.ts';
 import { type IsolationCheckSpec, isolationVerdict } from '../judge/isolation/verdict.ts';
 import { BUDGET_ENDED, type RecheckResult } from './recheck.ts';
 import { weakenExceptSurvivors } from './survivors.ts';
@@ -21,6 +24,17 @@ const VERSIONS: ReadWriteValueExtractor = {
   writes: (transaction) => listVersions(transaction, 'written'),
   observes: (transaction) => listVersions(transaction, 'read'),
 };
+
+const GROUP_VERSIONS: ReadWriteValueExtractor = {
+  writes: ({ key, input }) => listGroupVersions(key, input, 'write'),
+  observes: ({ key, output }) => listGroupVersions(key, output, 'read'),
+};
+
+function listGroupVersions(key: string | undefined, steps: Json, type: string): readonly string[] {
+  return parseSteps(steps)
+    .filter((step) => step.type === type)
+    .map(({ name, value }) => `${key} ${name} ${JSON.stringify(value)}`);
+}
 
 export async function recheckTransactions(
   task: IsolationCheckSpec,
@@ -32,14 +46,21 @@ export async function recheckTransactions(
     listOperations(history.columns),
     listOperations(history.columns.refused),
   ];
-  if (task.by === 'balances') {
-    const check = new BankIsolationChecker();
+  if (task.by !== 'dependencies') {
+    // Balances repeat, so a read does not show which write has survived.
+    const weakened =
+      task.by === 'balances'
+        ? weakenOutcomes(recorded, weakening)
+        : weakenExceptSurvivors(recorded, weakening, GROUP_VERSIONS, ({ input }) =>
+            parseSteps(input).every(isReadStep),
+          );
     const events = [
-      ...weakenOutcomes(recorded, weakening).flatMap((one) => toEvents(one, one.outcome)),
+      ...weakened.flatMap((one) => toEvents(one, one.outcome)),
       ...failed.flatMap((one) => toEvents(one, 'fail')),
-    ];
-    for (const event of events.toSorted((a, b) => a.index - b.index)) check.addEvent(event);
-    return { verdict: isolationVerdict(task, check.finish(task), { elapsedNs: 0 }) };
+    ].toSorted((a, b) => a.index - b.index);
+    const checked = await judgeKeyGroups(task, [events], allowance);
+    const verdict = await addLostWrites(checked, task, () => [events], allowance);
+    return { verdict, undecided: verdict.valid === 'unknown' ? BUDGET_ENDED : undefined };
   }
   const isReadOnly = (one: Operation): boolean => VERSIONS.writes(one).length === 0;
   const operations = weakenExceptSurvivors(recorded, weakening, VERSIONS, isReadOnly);
@@ -54,8 +75,8 @@ export async function recheckTransactions(
 }
 
 function toEvents(one: Operation, type: HistoryEvent['type']): readonly HistoryEvent[] {
-  const { process, f, key = '', applied, invoke, invokeTime: time } = one;
-  const head = { process, f, key, time };
+  const { process, f, key = '', applied, invoke, node, invokeTime: time } = one;
+  const head = { process, f, key, time, ...(node !== undefined && { node }) };
   return [
     { ...head, type: 'invoke', index: invoke, value: one.input },
     { ...head, type, index: type === 'ok' ? one.return : invoke, value: one.output, applied },

@@ -51,13 +51,14 @@ test("--isolation changes the target's setting, and the run is checked at the le
   );
 });
 
-test('the txn workload notes when the target promises less than strict serializability', async () => {
+test('the txn workload is checked at the level that the target promises, and needs no excuse', async () => {
   const config = await planFlat({
     ...DEFAULT_RUN_FLAGS,
     workload: 'txn',
     defect: 'txn-g2-item',
   });
-  expect(describeDocumentedAnomalies(config, config.readMode)).toContain('only serializable');
+  expect(config.isolation).toBe('serializable');
+  expect(describeDocumentedAnomalies(config, config.readMode)).toBeUndefined();
 });
 
 test('list-append is rejected for a target that supports txn but does not declare the list model', () => {

@@ -4,6 +4,7 @@ import {
   type IsolationLevel,
 } from '../../../checker/index.ts';
 import { parseLevel, normalizeName } from '../../../checker/startup.ts';
+import { levelAllowsLag } from '../../contracts/allowance.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { workloads } from '../../../workloads/index.ts';
@@ -112,14 +113,14 @@ function canonicalLevelName(name: string): string {
   return parseLevel(name) ?? normalizeName(name);
 }
 
-/** Weakens the promise if the workload needs strict serializability and the target lacks it. */
+/** Weakens the promise if transactions are checked for linearizability, and the level lets them lag. */
 export function weakenGuaranteeForWorkload(
   promise: ConsistencyPromise,
   workload: Workload,
 ): ConsistencyPromise {
-  const { isolation = STRICT_SERIALIZABLE, consistency } = promise;
+  const { isolation, consistency } = promise;
   const needsStrict = workload.functions.includes('txn') && !needsOf(workload).hasLevels;
-  if (!needsStrict || isolation === STRICT_SERIALIZABLE || consistency === 'weaker') return promise;
+  if (!needsStrict || !levelAllowsLag(isolation) || consistency === 'weaker') return promise;
   return {
     ...promise,
     consistency: 'weaker',

@@ -28,6 +28,12 @@ import { NOTHING_PROVED, type VerdictView } from './view.ts';
 
 const DIAGRAM_WIDTH_COLUMNS = 76;
 
+const LIMIT_BY_METHOD: Readonly<Record<RunIsolationResult['by'], string>> = {
+  dependencies: '',
+  balances: ', as far as balances show',
+  'key-groups': ', as far as key groups show',
+};
+
 export function viewIsolation(verdict: JudgeVerdict, result: RunIsolationResult): VerdictView {
   const { isolation, allow, anomalies } = result;
   return {
@@ -73,7 +79,7 @@ function formatHeadline({ valid, completed }: JudgeVerdict, result: RunIsolation
   if (valid === false) return `ISOLATION BROKEN  ${isolation}`;
   if (valid === 'unknown') return `UNKNOWN  ${isolation}`;
   if (completed === 0) return 'NOTHING PROVED: no transaction committed';
-  return `ISOLATION KEPT  ${isolation}${formatTolerance(result)}${by === 'balances' ? ', as far as balances show' : ''}`;
+  return `ISOLATION KEPT  ${isolation}${formatTolerance(result)}${LIMIT_BY_METHOD[by]}`;
 }
 
 /** Returns one result per anomaly, which fails if the level forbids it, and one for the level unless it is violated. */

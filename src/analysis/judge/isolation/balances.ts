@@ -4,7 +4,8 @@ import type {
   IsolationResult,
   Json,
 } from '../../../../checker/index.ts';
-import { type FoundAnomalies, type IsolationRequirement, resultFromAnomalies } from './verdict.ts';
+import { AnomalyCounter } from './evidence.ts';
+import { type IsolationRequirement, resultFromAnomalies } from './verdict.ts';
 
 type BalanceMicroOp = readonly [word: string, account: string, balance: Json];
 
@@ -39,7 +40,8 @@ interface BalanceWritersAndReaders {
  *   or no accounts. (A transfer writes both accounts that it reads, so write skew cannot occur.)
  *   Also, a balance is overwritten no more often than written, and an account is opened only once.
  *
- * The condition of a committed transaction counts as a read.
+ * The condition of a committed transaction counts as a read. `StaleReadFinder` and `addLostWrites`
+ * decide whether a read may find an old state, such as no accounts.
  */
 export class BankIsolationChecker {
   readonly #counts = { completed: 0, crashed: 0, failed: 0 };
@@ -50,7 +52,7 @@ export class BankIsolationChecker {
   readonly #written = new Map<string, BalanceWritersAndReaders>();
   /** The committed transactions that found an account absent, keyed by `describeAccount`. */
   readonly #openers = new Map<string, HistoryEvent[]>();
-  readonly #found = new Map<string, FoundAnomalies['anomalies'][number]>();
+  readonly #found = new AnomalyCounter(LEVELS_BROKEN_BY_ANOMALY);
 
   addEvent(event: HistoryEvent): void {
     if (event.process === 'nemesis') return;
@@ -78,20 +80,18 @@ export class BankIsolationChecker {
     for (const [balance, { writers, reader, aborted, replacers }] of this.#written) {
       if (writers > 0 && replacers.length > writers) {
         const explanation = `${replacers.length} transfers each read ${balance} and overwrote it, but only ${writers} wrote that balance`;
-        this.#recordAnomaly('lost-update', explanation, replacers);
+        this.#found.record('lost-update', explanation, replacers);
       }
       if (writers > 0 || reader === undefined || aborted === undefined) continue;
       const explanation = `T1 read ${balance}, which only aborted transactions wrote, such as T2`;
-      this.#recordAnomaly('G1a', explanation, [reader, aborted]);
+      this.#found.record('G1a', explanation, [reader, aborted]);
     }
     for (const [account, openers] of this.#openers) {
       if (openers.length < 2) continue;
       const explanation = `${openers.length} transactions each found ${account} absent and opened it`;
-      this.#recordAnomaly('lost-update', explanation, openers);
+      this.#found.record('lost-update', explanation, openers);
     }
-    const anomalies = Object.keys(LEVELS_BROKEN_BY_ANOMALY).flatMap(
-      (name) => this.#found.get(name) ?? [],
-    );
+    const anomalies = this.#found.list();
     const result = resultFromAnomalies({ ...this.#counts, anomalies }, requirement);
     return { ...result, caveat: BALANCES_ONLY_CAVEAT, valid: result.valid !== false };
   }
@@ -128,7 +128,7 @@ export class BankIsolationChecker {
     const explanation =
       `T1 found ${sumBalances(open)} in ${open.length} accounts of bank ${reader.key}, ` +
       `which was opened with ${total} in ${reads.length} accounts`;
-    this.#recordAnomaly('wrong-total', explanation, [reader]);
+    this.#found.record('wrong-total', explanation, [reader]);
   }
 
   /** Records that a committed transaction found a balance. */
@@ -140,28 +140,9 @@ export class BankIsolationChecker {
     const written = this.#written.get(balance);
     if (written === undefined) {
       const explanation = `T1 read ${balance}, which no transaction had written`;
-      this.#recordAnomaly('unwritten-balance', explanation, [reader]);
+      this.#found.record('unwritten-balance', explanation, [reader]);
     } else written.reader ??= reader;
     return written;
-  }
-
-  #recordAnomaly(
-    name: keyof typeof LEVELS_BROKEN_BY_ANOMALY,
-    explanation: string,
-    events: readonly HistoryEvent[],
-  ): void {
-    const known = this.#found.get(name) ?? {
-      name,
-      knownAs: null,
-      breaks: LEVELS_BROKEN_BY_ANOMALY[name],
-      transactions: events.map(describeTransaction),
-      lines: events.map(({ index }) => index + 1),
-      sentences: [explanation],
-      reasons: [],
-      edges: [],
-      count: 0,
-    };
-    this.#found.set(name, { ...known, count: (known.count ?? 0) + 1 });
   }
 }
 
@@ -180,11 +161,4 @@ function describeAccount({ key }: HistoryEvent, [, account]: BalanceMicroOp): st
 
 function describeBalance(event: HistoryEvent, part: BalanceMicroOp): string {
   return `${JSON.stringify(part[2])} in ${describeAccount(event, part)}`;
-}
-
-function describeTransaction(event: HistoryEvent): string {
-  const parts = selectBalanceSteps(event).map(
-    ([stepType, name, its]) => `${stepType} ${name} ${JSON.stringify(its)}`,
-  );
-  return `line ${event.index + 1}, process ${event.process}: ${parts.join(', ')}`;
 }

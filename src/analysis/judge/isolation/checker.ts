@@ -5,11 +5,12 @@ import { readTransactions } from '../../histories/transactions.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 import { AnalysisBudget, type StopReason } from '../analysis-budget.ts';
-import { BankIsolationChecker } from './balances.ts';
 import { wholeHistoryBytesMax } from './capacity.ts';
 import { checkIsolationLevels } from './decide.ts';
 import { EpochChecker } from './epochs.ts';
 import type { IsolationThreadProtocol } from './judge.ts';
+import { judgeKeyGroups } from './key-groups.ts';
+import { addLostWrites } from './lost-writes.ts';
 import { isolationVerdict, partialVerdict, type TransactionCounts } from './verdict.ts';
 
 type IsolationRequest = IsolationThreadProtocol['question'];
@@ -31,12 +32,15 @@ export class IsolationChecker {
   }
 
   async judge(task: IsolationRequest): Promise<JudgeVerdict> {
-    if (task.by === 'balances') return judgeBalances(task);
     const allowance = new AnalysisBudget({ ...task, isMemoryShared: true });
     if (task.live !== undefined) return this.#judgeGrowingEpochs(task, allowance);
-    return (
-      (await this.#judgeEpochs(task, allowance)) ?? this.#judgeDependencyGraph(task, allowance)
-    );
+    const readEvents = () => streamHistoryEvents(task.path);
+    const verdict =
+      task.by === 'dependencies'
+        ? ((await this.#judgeEpochs(task, allowance)) ??
+          (await this.#judgeDependencyGraph(task, allowance)))
+        : await judgeKeyGroups(task, readEvents(), allowance);
+    return addLostWrites(verdict, task, readEvents, allowance);
   }
 
   endLiveChecks(): void {
@@ -107,17 +111,4 @@ export class IsolationChecker {
       ? isolationVerdict(task, result, { ...times, torn: isTorn })
       : partialVerdict(task, result, { ...times, reason: full.signal.reason as StopReason });
   }
-}
-
-async function judgeBalances(task: IsolationRequest): Promise<JudgeVerdict> {
-  const begin = now();
-  const check = new BankIsolationChecker();
-  const allowance = new AnalysisBudget({ ...task, isMemoryShared: true });
-  for await (const events of streamHistoryEvents(task.path)) {
-    for (const event of events) check.addEvent(event);
-    const reason = allowance.findStopReason();
-    if (reason === undefined) continue;
-    return partialVerdict(task, check.finish(task), { elapsedNs: now() - begin, reason });
-  }
-  return isolationVerdict(task, check.finish(task), { elapsedNs: now() - begin });
 }

@@ -23,7 +23,7 @@ export function makeIsolationTask(
   model: string,
   { isolation, allow, objects }: IsolationCheckMode,
 ): IsolationCheckSpec {
-  const by = objects === 'balances' ? 'balances' : 'dependencies';
+  const by = objects === 'lists' || objects === 'registers' ? 'dependencies' : objects;
   return { path, model, isolation, ...(allow && { allow }), by };
 }
 
@@ -57,6 +57,23 @@ export function resultFromAnomalies(
     levels: Object.fromEntries(levels) as IsolationResult['levels'],
     strongest: [],
     anomalies: assessAnomalies(found.anomalies, isolation, allow),
+  };
+}
+
+/** Adds the anomalies that another check has found in the same history. */
+export function addAnomalies<Result extends IsolationResult>(
+  result: Result,
+  added: readonly UnassessedAnomaly[],
+): Result {
+  if (added.length === 0) return result;
+  const found = resultFromAnomalies({ ...result, anomalies: added }, result);
+  const refuted = Object.entries(found.levels).filter(([, valid]) => valid === false);
+  return {
+    ...result,
+    valid: found.valid !== false && result.valid,
+    levels: { ...result.levels, ...Object.fromEntries(refuted) },
+    strongest: result.strongest.filter((level) => found.levels[level] !== false),
+    anomalies: assessAnomalies([...result.anomalies, ...added], result.isolation, result.allow),
   };
 }
 
