@@ -6,7 +6,10 @@ export const MARK_FUNCTION = '\0mark';
 
 type MarkedState = readonly [marks: number, current: Json, saved: Json];
 
-/** Limits crashed operations: each takes effect before the mark that `deadlineOf` names, or never. */
+/**
+ * Each operation takes effect before the mark that `deadlineOf` names, or never. A completed one that
+ * is placed after its mark has no effect.
+ */
 export function withDeadlines(model: Model, deadlineOf: (operation: Operation) => number): Model {
   return addMarks(model, deadlineOf, ([marks, current]) => [marks + 1, current, null]);
 }
@@ -36,7 +39,8 @@ function addMarks(
     step(state, one, meter) {
       const [marks, current, saved] = state as MarkedState;
       if (isMark(one)) return one.input === marks ? passMark(state as MarkedState) : REJECTED;
-      const next = marks > deadlineOf(one) ? REJECTED : model.step(current, one, meter);
+      if (marks > deadlineOf(one)) return one.outcome === 'ok' ? state : REJECTED;
+      const next = model.step(current, one, meter);
       if (next === REJECTED) return REJECTED;
       return next === current ? state : [marks, next, saved];
     },

@@ -139,10 +139,13 @@ export function requireKnownFaults(
 }
 
 /** Returns the workload's model, or its lagging model if the target promises only weaker reads. */
-export function selectModel(workload: Workload, { consistency }: ConsistencyPromise): string {
+export function selectModel(workload: Workload, promise: ConsistencyPromise): string {
   const { model, laggingModel = model, check = '' } = workload;
   if (WHOLE_HISTORY_CHECKS.has(check) || isModulePath(check)) return check;
-  return consistency === 'linearizable' ? model : laggingModel;
+  const allowsStaleReads = [...weaknessesOfGuarantee(promise), ...(promise.weaknesses ?? [])].some(
+    ({ allows }) => allows.includes('stale-read') || allows.includes('stale-or-lost'),
+  );
+  return promise.consistency === 'weaker' && allowsStaleReads ? laggingModel : model;
 }
 
 export function describeDocumentedAnomalies(

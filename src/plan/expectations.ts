@@ -242,6 +242,7 @@ export function excuseKnownViolations(
   const context = { verdict, faults };
   const isComplete = verdict !== undefined && verdict.keys.unknown === 0;
   const own = entries.filter((each) => each.target === target && coversWorkload(each, workload));
+  const current = own.filter(({ expires }) => expires >= today).map(toExcuse);
   const applied = own.map((expectation): KnownViolationResult => {
     const [excuse, isExpired] = [toExcuse(expectation), today > expectation.expires];
     // No history is weakened for an expired entry.
@@ -251,7 +252,10 @@ export function excuseKnownViolations(
     );
     const isExceeded = violations.some(
       (one) =>
-        !isExplainedByEntry(one) && !covers(excuse, one, context) && mayCover(excuse, one, context),
+        !isExplainedByEntry(one) &&
+        !covers(excuse, one, context) &&
+        !current.some((other) => coversByKind(other, one, context)) &&
+        mayCover(excuse, one, context),
     );
     const keys = new Set(covered.map(({ key }) => key)).size;
     const seen = isExpired ? 'expired' : 'seen';

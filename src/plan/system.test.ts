@@ -95,6 +95,8 @@ test('--read-mode stale weakens the consistency promise and selects the lagging 
   );
   expect(selectModel(staleness, system.promise)).toBe('lagging-register');
   expect(selectModel(staleness, (await read({})).promise)).toBe('cas-register');
+  const lossy = { consistency: 'weaker', note: '', allows: ['lost-write'] } as const;
+  expect(selectModel(staleness, lossy)).toBe('cas-register');
   expect(selectModel(register, system.promise)).toBe('cas-register');
 });
 

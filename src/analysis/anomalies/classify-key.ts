@@ -8,6 +8,7 @@ import { findWritesMissedByAll } from './missed-writes.ts';
 import { confirmObservedWrites } from './observed-values.ts';
 import {
   findDuplicateAppends,
+  findUnwrittenEmptyStrings,
   makeUnwrittenValueRule,
   COLLECTION_EXTRACTOR,
   REGISTER_EXTRACTOR,
@@ -19,6 +20,7 @@ import {
   backdateReadInvocations,
   isLinearizable,
   isRead,
+  postponeReadCompletions,
   type SearchLimits,
 } from './relaxation.ts';
 import type { KeyViolationCollector, ClassificationRule } from './violation.ts';
@@ -38,7 +40,7 @@ const REGISTER_ANOMALY_RULES: readonly ClassificationRule[] = [
 const ANOMALY_RULES_BY_MODEL: ReadonlyMap<string, readonly ClassificationRule[]> = new Map([
   ['register', REGISTER_ANOMALY_RULES],
   ['cas-register', REGISTER_ANOMALY_RULES],
-  ['kv', [...REGISTER_ANOMALY_RULES, findDuplicateAppends]],
+  ['kv', [findUnwrittenEmptyStrings, ...REGISTER_ANOMALY_RULES, findDuplicateAppends]],
   ['txn-kv', [makeUnwrittenValueRule(TRANSACTION_EXTRACTOR)]],
   ['set', [makeUnwrittenValueRule(COLLECTION_EXTRACTOR), findCollectionViolations]],
   ['append-list', [makeUnwrittenValueRule(COLLECTION_EXTRACTOR), findCollectionViolations]],
@@ -103,7 +105,11 @@ export async function classifyKeyViolations(
 
   // Without conditional writes, stale reads can explain a read of any written value.
   const isUnconditional = isRegister && rest.every((each) => isReadOrBlindWrite(each, model));
-  const isOnlyStale = isUnconditional || (await decide(backdateReadInvocations(rest)));
+  const isOnlyStale =
+    isUnconditional ||
+    (await decide(
+      backdateReadInvocations(evidence.hasWeakReads ? postponeReadCompletions(rest) : rest),
+    ));
   if (isOnlyStale === undefined) {
     evidence.addUnattributedViolation(
       'other',

@@ -122,8 +122,9 @@ export async function classifyKeys(
   const allowance = new AnalysisBudget(run);
   const columns = await readColumns(run, allowance);
   const matcher = new PatternMatcher(run.cluster, run.hasWeakReads, columns);
+  const { hasWeakReads } = run.allowance;
   const violations = columns
-    ? await classifyInvalidKeys(columns, verdict, { ...run, matcher }, allowance)
+    ? await classifyInvalidKeys(columns, verdict, { ...run, hasWeakReads, matcher }, allowance)
     : makeUnclassifiedViolations(verdict, new Set());
   return completeTallies(violations, verdict.failures, matcher);
 }

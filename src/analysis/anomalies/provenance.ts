@@ -1,6 +1,7 @@
 import type { Json, Operation } from '../../../checker/index.ts';
 import { canonicalJson, asArrayOrEmpty } from '../../../checker/internal.ts';
 import { isRead, makeIndeterminate } from './relaxation.ts';
+import { PrefixMaximumIndex } from './running-maximum.ts';
 import type { KeyViolationCollector, ClassificationRule, ViolationDetails } from './violation.ts';
 
 /** Extracts the values that a model's operations write and observe, in a comparable form. */
@@ -78,6 +79,7 @@ export function makeUnwrittenValueRule(flow: ReadWriteValueExtractor): Classific
     const attempts = [...operations, ...evidence.failed];
     const attempted = indexFirstWrites(attempts, flow);
     const byInvocation = new Map(attempts.map((each) => [each.invoke, each]));
+    const isRepeated = makeRepetitionTest(attempts, flow);
     return operations.flatMap((operation) => {
       if (operation.outcome !== 'ok') return [operation];
       const isMissing = (value: Json, writers: FirstWriteByValue): boolean =>
@@ -95,13 +97,73 @@ export function makeUnwrittenValueRule(flow: ReadWriteValueExtractor): Classific
           others: [write],
           failedWrite,
         });
+        if (isRepeated(operation, foreign)) {
+          const predicate = (): string => 'observed a failed write that was applied twice';
+          evidence.addViolation('duplicate', operation, predicate, { name: 'applied-twice' });
+        }
       }
       if (invented.length > 0)
         reportUnwrittenValue(operation, evidence, { name: 'value-never-written' });
+      // The other elements of a collection may show further violations.
+      if (flow === COLLECTION_EXTRACTOR && isRead(operation)) {
+        const output = asArrayOrEmpty(operation.output).filter((one) => !foreign.includes(one));
+        if (invented.length === 0) return [{ ...operation, output }];
+      }
       return isRead(operation) ? [] : [makeIndeterminate(operation)];
     });
   };
 }
+
+/** Returns a test of whether a read, or all dequeues so far, returned a value more often than it was sent. */
+function makeRepetitionTest(
+  attempts: readonly Operation[],
+  flow: ReadWriteValueExtractor,
+): (observer: Operation, values: readonly Json[]) => boolean {
+  const sent = Map.groupBy(attempts.flatMap(flow.writes), canonicalJson);
+  const dequeued = new Map<string, number>();
+  return ({ f }, values) => {
+    // A transaction may compare and read the same key.
+    if (f === 'txn') return false;
+    const counts = f === 'dequeue' ? dequeued : new Map<string, number>();
+    return values.map(canonicalJson).some((value) => {
+      counts.set(value, (counts.get(value) ?? 0) + 1);
+      return (counts.get(value) ?? 0) > (sent.get(value)?.length ?? Infinity);
+    });
+  };
+}
+
+/**
+ * The model `kv` accepts an empty string for an absent key, so such a read looks merely stale. But if
+ * the store returns null for this key while it is absent, the string is a value that nobody wrote.
+ */
+export const findUnwrittenEmptyStrings: ClassificationRule = (operations, evidence) => {
+  const gets = operations.filter(({ f, outcome }) => f === 'get' && outcome === 'ok');
+  const isWritten = [...operations, ...evidence.failed].some((one) =>
+    REGISTER_EXTRACTOR.writes(one).includes(''),
+  );
+  if (isWritten || gets.every(({ output }) => output !== null)) return operations;
+  const applied = operations.filter((one) => one.applied);
+  const writes = applied.filter((one) => REGISTER_EXTRACTOR.writes(one).length > 0);
+  const deletes = applied.filter(({ f }) => f === 'delete');
+  const newestWrite = new PrefixMaximumIndex(
+    writes,
+    (one) => one.return,
+    (one) => one.invoke,
+  );
+  const lastDelete = new PrefixMaximumIndex(
+    deletes,
+    (one) => one.invoke,
+    (one) => one.return,
+  );
+  const invented = new Set(
+    gets.filter((get) => {
+      const write = get.output === '' ? newestWrite.highestBefore(get.invoke) : undefined;
+      return write && (lastDelete.highestBefore(get.return)?.return ?? -1) < write.invoke;
+    }),
+  );
+  for (const get of invented) reportUnwrittenValue(get, evidence, { name: 'value-never-written' });
+  return operations.filter((one) => !invented.has(one));
+};
 
 /** Finds the strings of the model `kv` that contain the chunk of one append twice. */
 export const findDuplicateAppends: ClassificationRule = (operations, evidence) => {

@@ -75,6 +75,10 @@ export function findRegisterViolations(
         .find((write) => write !== undefined && write.operation.invoke > appliedBy) ??
       swaps?.find((swap) => swap.appliedBy < operation.invoke);
     if (missed === undefined || lost.has(missed)) continue;
+    // A replica may have shown the write first. The search decides whether an update could miss it.
+    const isPending =
+      missed.operation.outcome === 'ok' && missed.operation.return > operation.invoke;
+    if (evidence.hasWeakReads && isPending && !isRead(operation)) continue;
     const predicate = (): string => `missed ${evidence.describeOperation(missed.operation)}`;
     if (isWriteRolledBack(missed, operation, gone, evidence)) {
       for (const read of missed.observers.filter((each) => !dirtyReads.has(each))) {

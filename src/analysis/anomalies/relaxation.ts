@@ -3,6 +3,7 @@ import { decideKey, type Model, type Operation } from '../../../checker/lineariz
 import { asArrayOrEmpty } from '../../../checker/internal.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { YIELD_INTERVAL_NS } from '../judge/analysis-budget.ts';
+import { PrefixMaximumIndex } from './running-maximum.ts';
 
 /** The time and memory that remain for searches. */
 export interface SearchLimits {
@@ -37,6 +38,23 @@ export function makeIndeterminate(operation: Operation): Operation {
  */
 export function backdateReadInvocations(operations: readonly Operation[]): readonly Operation[] {
   return operations.map((each) => (isRead(each) ? { ...each, invoke: -1 } : each));
+}
+
+/**
+ * A replica may show a write before the primary does. So a read that may be stale takes effect at any
+ * time until the writes in progress have completed, and no longer orders them.
+ */
+export function postponeReadCompletions(operations: readonly Operation[]): readonly Operation[] {
+  const writes = operations.filter((one) => one.outcome === 'ok' && one.applied && !isRead(one));
+  const slowest = new PrefixMaximumIndex(
+    writes,
+    (one) => one.invoke,
+    (one) => one.return,
+  );
+  return operations.map((one) => {
+    const write = isRead(one) && one.outcome === 'ok' && slowest.highestBefore(one.return);
+    return write && write.return > one.return ? { ...one, return: write.return } : one;
+  });
 }
 
 /**

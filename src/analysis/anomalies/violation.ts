@@ -19,6 +19,8 @@ export interface ViolationGroup extends ViolationTiming {
   readonly lostAfterNs?: number | undefined;
   /** True if the budget ended before the rules of the model could name the kind. */
   readonly isUnclassified?: boolean;
+  /** True if a search has proved the violation, and no rule has found the write that it concerns. */
+  readonly isUnattributed?: boolean;
   /** The declarations under which the weakened history has passed. */
   readonly explainedBy?: readonly Declaration[];
   /** Null if the violation concerns no single key or the key is unknown. */
@@ -159,6 +161,7 @@ export class KeyViolationCollector {
     this.#countViolation(kind, f, () => `${subject} ${predicate}`, 1, {
       unmetConditions: this.#options.conditions?.listUnmet(this.#options.operations ?? []),
       suspectedKind,
+      isUnattributed: true,
     });
   }
 
@@ -185,7 +188,8 @@ export class KeyViolationCollector {
       unmetConditions,
       precedingFaults,
       suspectedKind,
-    }: Pick<ViolationGroup, keyof ViolationTiming | 'suspectedKind'> & {
+      isUnattributed = false,
+    }: Pick<ViolationGroup, keyof ViolationTiming | 'suspectedKind' | 'isUnattributed'> & {
       readonly followsLeaderKill?: boolean | undefined;
     },
     tallies: readonly DiagnosisTally[] = [],
@@ -201,6 +205,7 @@ export class KeyViolationCollector {
       ...(followsLeaderKill && { followsLeaderKill }),
       ...(unmetConditions && { unmetConditions }),
       ...(precedingFaults !== undefined && { precedingFaults }),
+      ...(isUnattributed && { isUnattributed }),
       ...(suspectedKind && { suspectedKind }),
     };
     this.#violations.set(id, {

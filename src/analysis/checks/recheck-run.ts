@@ -1,4 +1,6 @@
 import { columnsOf, MODELS } from '../../../checker/index.ts';
+import { assert } from '../../lib/assert.ts';
+import { toUnrelaxedModel } from '../anomalies/classify-key.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { WHOLE_HISTORY_CHECKS } from './table.ts';
 import { listOperations } from '../eventual/history.ts';
@@ -9,6 +11,7 @@ import { recheckWithCustomModel } from '../judge/custom-model-judge.ts';
 import { recheckKeys } from '../losses/recheck-keys.ts';
 import { recheckTransactions } from '../losses/recheck-transactions.ts';
 import type { RecheckRequest, RecheckResult } from '../losses/recheck.ts';
+import { weakenWrites } from '../losses/weakened-history.ts';
 import { weakenOutcomes } from '../losses/weakening.ts';
 
 export interface CheckedRun {
@@ -23,14 +26,23 @@ export interface CheckedRun {
 
 /** Repeats the check behind a verdict on a weakened history. @throws ReadAbortedError */
 export async function recheckRun(
-  { path: name, history, verdict, checkFile, weakReadsEndNs }: CheckedRun,
+  { path: name, history: recorded, verdict, checkFile, weakReadsEndNs }: CheckedRun,
   request: RecheckRequest,
   allowance: AnalysisBudget,
 ): Promise<RecheckResult> {
-  const [{ weakening }, { model, transactions }] = [request, verdict];
+  const [{ weakening, allowed }, { model, transactions }] = [request, verdict];
   if (checkFile !== undefined) return recheckWithCustomModel(checkFile, name, request, allowance);
   if (request.scopes.some(({ invariant }) => invariant !== undefined))
     return { undecided: 'the check needs the file of the invariants' };
+  const check = WHOLE_HISTORY_CHECKS.get(model);
+  if (transactions === undefined && check === undefined) {
+    const own = MODELS.get(model);
+    if (own === undefined) return { undecided: `the check needs the file of the model ${model}` };
+    // A model that allows stale reads would also accept the final reads after any loss.
+    const modelled = bindModel(name, recorded, { model: toUnrelaxedModel(own) });
+    return recheckKeys(modelled, request, allowance);
+  }
+  const history = { ...recorded, columns: weakenWrites(recorded.columns, model, allowed) };
   if (transactions !== undefined)
     return recheckTransactions(
       { ...transactions, path: name, model },
@@ -38,11 +50,7 @@ export async function recheckRun(
       { ...weakening, lagEndNs: Math.max(weakening.lagEndNs, weakReadsEndNs) },
       allowance,
     );
-  const check = WHOLE_HISTORY_CHECKS.get(model);
-  if (check === undefined) {
-    if (!MODELS.has(model)) return { undecided: `the check needs the file of the model ${model}` };
-    return recheckKeys(bindModel(name, history, { model: MODELS.get(model) }), request, allowance);
-  }
+  assert(check !== undefined, 'a verdict has no check');
   const operations = weakenOutcomes(listOperations(history.columns), weakening);
   const columns = columnsOf(operations, listOperations(history.columns.refused));
   const checkBudget = (): void => allowance.throwIfExhausted();

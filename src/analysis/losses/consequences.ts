@@ -1,3 +1,5 @@
+import { MODELS } from '../../../checker/index.ts';
+import { needsEvent } from '../../contracts/allowance.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import type { RunEvidence } from '../anomalies/classify.ts';
 import { type Excuse, wasFaultInjected } from '../anomalies/excuses.ts';
@@ -18,6 +20,35 @@ export function mayFollowFromLoss(
     return declares('duplicate') || declares('other');
   if (kind === 'duplicate' || kind === 'two-holders') return declares(kind);
   return kind !== 'stale-read' || mayHaveTwoPrimaries(loss, run);
+}
+
+/** Whether operations that were lost at any time, repeated, or applied despite a failure may cause the violation. */
+export function mayFollowFromFlawedWrites(
+  violation: ViolationGroup,
+  excuse: Excuse,
+  model: string,
+  run: Pick<RunEvidence, 'allowance' | 'faults'>,
+): boolean {
+  const { kind, invariant } = violation;
+  const { lost, repeated, appliedDespiteFailure } = run.allowance;
+  // Gong cannot tell which operations of a workload file write.
+  if (invariant !== undefined || model === 'echo') return false;
+  const isCounter = model.endsWith('counter');
+  if (kind === 'value-never-written') return isCounter && repeated.includes(excuse);
+  // The classification of a collection removes the elements that it has explained, and checks the rest
+  // with the strict model. Only a failed dequeue has an effect that no element shows.
+  const structure = MODELS.get(model)?.structure;
+  if (structure === 'set' || structure === 'list') return false;
+  if (appliedDespiteFailure.includes(excuse) && kind !== 'duplicate') return true;
+  if (structure === 'queue') return false;
+  if (repeated.includes(excuse)) return true;
+  if (!lost.includes(excuse) || needsEvent(excuse)) return false;
+  // After a loss, a counter reaches the same sum again, which looks like the return of a write.
+  if (isCounter && kind === 'stale-read') return true;
+  // A lost grant or id shows only in the next one.
+  if (model === 'unique-ids' || model.startsWith('lease-'))
+    return violation.isUnrelatedToLoss !== true;
+  return mayFollowFromLoss(violation, excuse, model, run);
 }
 
 /** Each of two primaries misses the writes of the other. After a restart, a lost write never returns. */

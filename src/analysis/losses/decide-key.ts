@@ -1,32 +1,70 @@
 import type { Model, Operation } from '../../../checker/index.ts';
 import { MARK_FUNCTION, withDeadlines, withRollbacks } from '../../../checker/internal.ts';
-import { findWitness, renumberEventPositions, type SearchLimits } from '../anomalies/relaxation.ts';
+import {
+  findWitness,
+  isRead,
+  renumberEventPositions,
+  type SearchLimits,
+} from '../anomalies/relaxation.ts';
 import type { WeakenedKey } from './weakened-key.ts';
-import { cutHistory, type LossWindow } from './weakening.ts';
+import { listWeakenedSteps, mayLag, type WeakenedStep } from './weakened-steps.ts';
+import {
+  type AllowedFlaws,
+  cutHistory,
+  EVERYWHERE,
+  hasFlawedWrites,
+  type LossWindow,
+} from './weakening.ts';
 
 export interface KeySearch {
   readonly model: Model;
   readonly windows: readonly LossWindow[];
+  readonly allowed: AllowedFlaws;
   readonly limits: SearchLimits;
   /** The time for each search. */
   readonly searchNs: number;
 }
 
-/**
- * `refuted`: the ordinary check rejects the weakened operations. `late`: only the search with deadlines
- * does. Returns undefined if no search finished.
- */
+export interface KeyDecision {
+  /** True if the ordinary check rejects the weakened operations, so that it can explain the violation. */
+  readonly isRefuted?: boolean;
+  /** True if the search with deadlines and optional steps has rejected them. */
+  readonly isLate?: boolean;
+  readonly needsLag?: boolean;
+}
+
+/** The key is legal unless it is refuted or late. Returns undefined if no search finished. */
 export async function decideWeakenedKey(
   key: WeakenedKey,
   search: KeySearch,
-): Promise<'valid' | 'refuted' | 'late' | undefined> {
-  const witness = await findWitness(key.operations, search.model, search.limits, search.searchNs);
-  if (witness === false) return 'refuted';
-  if (witness !== undefined && keepsDeadlines(witness, key)) return 'valid';
-  if (key.deadlinesNs.size === 0) return undefined;
-  if (await isExplainedByRollbacks(key, search)) return 'valid';
+): Promise<KeyDecision | undefined> {
+  const { model, allowed, limits, searchNs } = search;
+  const witness = await findWitness(key.operations, model, limits, searchNs);
+  if (witness !== undefined && witness !== false && keepsDeadlines(witness, key)) return {};
+  // The classification of a refuted key allows the stale reads. It also removes the lost and repeated
+  // elements of a collection, for which the general search is too slow.
+  const needsSteps = hasFlawedWrites(allowed) && !isCollection(model);
+  if (witness === false && !needsSteps) return { isRefuted: true };
+  const hasWindows = key.deadlinesNs.size > 0;
+  if (!needsSteps && !hasWindows) return undefined;
+  if (witness !== false && hasWindows && (await isExplainedByRollbacks(key, search))) return {};
+  const needsLag = key.recorded.some((one) => isRead(one) && mayLag(one, allowed));
+  // The recorded results guide the search, which is much faster if it needs no window.
+  const whole = { ...key, operations: key.recorded, deadlinesNs: new Map() };
+  if (needsSteps && hasWindows && (await searchWithDeadlines(whole, search))) return { needsLag };
   const isValid = await searchWithDeadlines(key, search);
-  return isValid === undefined ? undefined : isValid ? 'valid' : 'late';
+  if (isValid === undefined) return undefined;
+  return isValid ? { needsLag } : { isLate: true, isRefuted: witness === false && hasWindows };
+}
+
+function isCollection({ structure }: Model): boolean {
+  return structure === 'set' || structure === 'list' || structure === 'queue';
+}
+
+/** Whether a key that is late has a legal order if all of its reads may lag. */
+export async function isOnlyStale(key: WeakenedKey, search: KeySearch): Promise<boolean> {
+  const allowed = { ...search.allowed, stale: [EVERYWHERE] };
+  return (await searchWithDeadlines(key, { ...search, allowed })) === true;
 }
 
 /** Returns the operation that ends the shortest prefix which the search with deadlines refutes. */
@@ -63,23 +101,50 @@ function keepsDeadlines(
 }
 
 async function searchWithDeadlines(
-  { operations, deadlinesNs }: WeakenedKey,
-  { model, limits, searchNs }: KeySearch,
+  key: WeakenedKey,
+  { model, allowed, limits, searchNs }: KeySearch,
 ): Promise<boolean | undefined> {
-  const timesNs = [...new Set(deadlinesNs.values()).add(Infinity)].toSorted((a, b) => a - b);
-  const marks = makeMarks(
-    timesNs.slice(0, -1).map((ns) => [ns, ns]),
-    operations,
+  const { operations, deadlinesNs } = key;
+  const steps = listWeakenedSteps(key, model, allowed);
+  const timesNs = [...new Set(deadlinesNs.values())];
+  const ends = new Map(timesNs.map((ns) => [ns, findPosition(ns, operations)]));
+  const findDeadline = (one: WeakenedStep): number =>
+    one.isOptional === true
+      ? one.return - 0.1
+      : (ends.get(deadlinesNs.get(one.id) ?? NaN) ?? Infinity);
+  const positions = [...new Set(steps.map(findDeadline)).add(Infinity)].toSorted((a, b) => a - b);
+  const indexes = new Map(positions.map((position, index) => [position, index]));
+  const marks = positions.slice(0, -1).map((at, index) => makeMark(index, [at, at], operations));
+  const marked = renumberEventPositions<WeakenedStep & { readonly deadline?: number | undefined }>([
+    ...steps.map((one) => ({ ...one, deadline: indexes.get(findDeadline(one)) })),
+    ...marks,
+  ]);
+  const byId = new Map(marked.map((one) => [one.id, one]));
+  const limited = withDeadlines(
+    withReplacedSteps(model, byId),
+    ({ id }) => byId.get(id)?.deadline ?? Infinity,
   );
-  const marked = renumberEventPositions(
-    [...operations, ...marks].map((one) => ({
-      ...one,
-      deadline: timesNs.indexOf(deadlinesNs.get(one.id) ?? Infinity),
-    })),
-  );
-  const deadlines = new Map(marked.map(({ id, deadline }) => [id, deadline]));
-  const limited = withDeadlines(model, ({ id }) => deadlines.get(id) ?? Infinity);
   return (await findWitness(marked, limited, limits, searchNs)) && true;
+}
+
+function withReplacedSteps(model: Model, steps: ReadonlyMap<number, WeakenedStep>): Model {
+  const findReplaced = ({ id }: Operation): WeakenedStep | undefined => {
+    const step = steps.get(id);
+    return step?.apply !== undefined || step?.isOptional === true ? step : undefined;
+  };
+  return {
+    ...model,
+    malformed: (one) => (findReplaced(one) ? undefined : model.malformed(one)),
+    step(state, one, meter) {
+      const apply = steps.get(one.id)?.apply;
+      return apply ? apply(state, one, meter) : model.step(state, one, meter);
+    },
+    isReadOnly(one) {
+      const step = findReplaced(one);
+      return step ? step.isCheck === true : model.isReadOnly(one);
+    },
+    effectKey: (one) => (findReplaced(one) ? `step ${one.id}` : model.effectKey(one)),
+  };
 }
 
 /**
@@ -95,34 +160,43 @@ async function isExplainedByRollbacks(
     [startNs, endNs] as const,
     [eventNs, endNs] as const,
   ]);
-  const marked = renumberEventPositions([...recorded, ...makeMarks(intervals, recorded)]);
+  const marks = intervals.map(([fromNs, toNs], index) =>
+    makeMark(index, [findPosition(fromNs, recorded), findPosition(toNs, recorded)], recorded),
+  );
+  const marked = renumberEventPositions([...recorded, ...marks]);
   return Boolean(await findWitness(marked, withRollbacks(model), limits, searchNs));
 }
 
-function makeMarks(
-  intervals: readonly (readonly [fromNs: number, toNs: number])[],
-  operations: readonly Operation[],
-): readonly Operation[] {
-  const positionAt = (ns: number): number =>
+/** Returns the position between the events before this time and the others. */
+function findPosition(ns: number, operations: readonly Operation[]): number {
+  return (
     operations.reduce(
       (max, one) =>
         Math.max(max, one.returnTime < ns ? one.return : one.invokeTime < ns ? one.invoke : max),
       -1,
-    ) + 0.5;
-  return intervals.map(([invokeTime, returnTime], input) => ({
+    ) + 0.5
+  );
+}
+
+function makeMark(
+  index: number,
+  [invoke, end]: readonly [invoke: number, end: number],
+  operations: readonly Operation[],
+): Operation {
+  return {
     id: -1,
     process: -1,
     f: MARK_FUNCTION,
     key: operations[0]?.key,
-    input,
+    input: index,
     output: null,
     outcome: 'ok',
     applied: true,
-    invoke: positionAt(invokeTime),
-    return: positionAt(returnTime),
-    invokeTime,
-    returnTime,
+    invoke,
+    return: end,
+    invokeTime: 0,
+    returnTime: 0,
     node: undefined,
     servedBy: undefined,
-  }));
+  };
 }

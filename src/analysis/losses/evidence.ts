@@ -1,6 +1,9 @@
+import { allowsLoss } from '../../contracts/allowance.ts';
+import { toExcuse } from '../anomalies/excuses.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import type { ViolationGroup } from '../anomalies/violation.ts';
 import type { LateObserver } from './recheck.ts';
+import { type AllowedFlaws, hasFlawedWrites } from './weakening.ts';
 import type { RunEvidence } from '../anomalies/classify.ts';
 
 /** In a run that fails, the keys that show only the declared loss come last. */
@@ -9,7 +12,8 @@ export function markExplainedKeys(
   violations: readonly ViolationGroup[],
   failing: readonly ViolationGroup[],
 ): JudgeVerdict {
-  const keys = new Set(violations.filter(({ explainedBy }) => explainedBy).map(({ key }) => key));
+  const lost = violations.filter(({ explainedBy }) => explainedBy?.map(toExcuse).some(allowsLoss));
+  const keys = new Set(lost.map(({ key }) => key));
   for (const { key } of failing) keys.delete(key);
   const explained = verdict.failures
     .filter(({ key }) => keys.has(key))
@@ -21,17 +25,22 @@ export function markExplainedKeys(
 }
 
 export function toLateViolation(
-  { key, f, isRead, operation }: LateObserver,
+  { key, f, isFreshRead, isOnlyStale, operation }: LateObserver,
   run: RunEvidence,
+  allowed: AllowedFlaws,
 ): ViolationGroup {
   const { description, line, invokeTime } = operation;
-  const explanation = `${description} (line ${line}) cannot be linearized, whichever operations are lost in the windows`;
+  const despite = hasFlawedWrites(allowed)
+    ? 'even with the declared flaws'
+    : 'whichever operations are lost in the windows';
+  const explanation = `${description} (line ${line}) cannot be linearized, ${despite}`;
   const texts = { summary: explanation, explanation, facts: [], furtherFacts: [] };
   const example = () => ({ ...texts, key, operations: [operation], line, faults: [] });
   const tally = { name: 'undiagnosed', count: 1, rank: -line, example } as const;
   // A deposed primary may serve a read after its window only if the final reads have ended that window.
   const mayBeStale =
-    isRead &&
+    isFreshRead &&
+    !hasFlawedWrites(allowed) &&
     run.hasWeakReads &&
     !run.conditions.listUnmetBetween(invokeTime, invokeTime).includes('leader-change');
   const timing = run.conditions.findTiming([
@@ -39,7 +48,7 @@ export function toLateViolation(
   ]);
   return {
     ...timing,
-    kind: mayBeStale ? 'stale-or-lost' : 'other',
+    kind: isOnlyStale ? 'stale-read' : mayBeStale ? 'stale-or-lost' : 'other',
     key,
     f,
     count: 1,

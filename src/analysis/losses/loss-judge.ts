@@ -1,16 +1,14 @@
-import { columnsOf } from '../../../checker/index.ts';
-import { allowsLoss } from '../../contracts/allowance.ts';
+import { columnsOf, MODELS } from '../../../checker/index.ts';
+import { deriveAllowance } from '../../contracts/allowance.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { LossCheck } from '../../results/excuses.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import type { RunEvidence } from '../anomalies/classify.ts';
 import {
-  coversByKind,
   type Excuse,
   type ExpectedViolationContext,
   isInScope,
   toExcuse,
-  wasFaultInjected,
 } from '../anomalies/excuses.ts';
 import type { ViolationGroup } from '../anomalies/violation.ts';
 import { classifyVerdict } from '../checks/index.ts';
@@ -18,12 +16,26 @@ import { listOperations } from '../eventual/history.ts';
 import { type LoadedHistory, readHistory } from '../histories/read.ts';
 import { AnalysisBudget, ReadAbortedError } from '../judge/analysis-budget.ts';
 import { makeInterval, mergeIntervals } from '../statistics/time-interval.ts';
-import { mayFollowFromLoss } from './consequences.ts';
+import { mayFollowFromFlawedWrites, mayFollowFromLoss } from './consequences.ts';
+import { isLagPermission, locateFlaws } from './extents.ts';
+import { KindRules } from './kind-rules.ts';
+import { measureLoadShare } from './load-share.ts';
 import { markExplainedKeys, toLateViolation } from './evidence.ts';
 import { recheckRun } from '../checks/recheck-run.ts';
-import { BUDGET_ENDED, isSameScope, type RecheckRequest, type Scope } from './recheck.ts';
-import { measureLoadShare } from './load-share.ts';
-import { listWeakenings, type LossWindow } from './weakening.ts';
+import {
+  BUDGET_ENDED,
+  isSameScope,
+  type RecheckRequest,
+  type RecheckResult,
+  type Scope,
+} from './recheck.ts';
+import {
+  type AllowedFlaws,
+  EVERYWHERE,
+  hasFlawedWrites,
+  listWeakenings,
+  type LossWindow,
+} from './weakening.ts';
 import { findLossWindows } from './windows.ts';
 import { preferEvidence } from '../checks/prefer-evidence.ts';
 
@@ -33,17 +45,24 @@ export interface JudgedViolations {
   readonly losses?: LossCheck | undefined;
 }
 
+type RecheckFindings = Pick<RecheckResult, 'verdict' | 'needsLag'> & {
+  readonly classified: readonly ViolationGroup[];
+  readonly late: readonly ViolationGroup[];
+};
+
 /**
- * Decides which violations the declared losses explain. The operations in the windows of the losses are
- * weakened, and the check runs again. If it passes, the violations are excused. Otherwise its own
- * violations replace them.
+ * Decides which violations the allowance explains. The history is weakened by it, and the check runs
+ * again. If it passes, the violations are excused. Otherwise its own violations replace them.
  */
 export class LossJudge {
   readonly #run: RunEvidence;
   readonly #excuses: readonly Excuse[];
   readonly #context: ExpectedViolationContext;
   readonly #recorded: JudgedViolations;
-  readonly #allowance: AnalysisBudget;
+  readonly #budget: AnalysisBudget;
+  readonly #kinds: KindRules;
+  /** True if the model of the verdict allows stale reads without an excuse. */
+  readonly #isLagging: boolean;
   readonly #windows: ReadonlyMap<Excuse, readonly LossWindow[]>;
   readonly #usedWindows = new Set<LossWindow>();
   #history: LoadedHistory | undefined;
@@ -51,29 +70,30 @@ export class LossJudge {
   #undecided: string | undefined;
 
   constructor(recorded: JudgedViolations, excuses: readonly Excuse[], run: RunEvidence) {
-    this.#run = run;
+    const allowance = deriveAllowance({ ...run.allowance, permissions: excuses });
+    const context = { verdict: recorded.verdict, faults: run.faults };
+    this.#run = { ...run, allowance };
     this.#excuses = excuses;
     this.#recorded = recorded;
     this.#verdict = recorded.verdict;
-    this.#context = { verdict: recorded.verdict, faults: run.faults };
-    this.#allowance = new AnalysisBudget({ ...run, isMemoryShared: true });
-    this.#windows = new Map(
-      excuses.filter(allowsLoss).map((one) => [one, findLossWindows(one, run)]),
-    );
+    this.#context = context;
+    this.#budget = new AnalysisBudget({ ...run, isMemoryShared: true });
+    this.#kinds = new KindRules(excuses, allowance, context);
+    this.#isLagging = MODELS.get(recorded.verdict.model)?.allows !== undefined;
+    this.#windows = new Map(allowance.lost.map((one) => [one, findLossWindows(one, run)]));
   }
 
   async judge(): Promise<JudgedViolations> {
-    const byLosses = Map.groupBy(this.#recorded.violations, (one) =>
-      this.#listCauses(one)
-        .map((loss) => this.#excuses.indexOf(loss))
-        .join(),
+    const byCauses = Map.groupBy(this.#recorded.violations, (one) =>
+      this.#kinds.findCover(one) ? '' : this.#nameCauses(one),
     );
-    const settled = byLosses.get('') ?? [];
-    byLosses.delete('');
-    if (byLosses.size === 0) return this.#recorded;
-    let violations: readonly ViolationGroup[] = settled;
-    for (const suspects of byLosses.values())
+    let violations: readonly ViolationGroup[] = byCauses.get('') ?? [];
+    byCauses.delete('');
+    for (const suspects of byCauses.values())
       violations = violations.concat(await this.#explain(suspects, violations));
+    violations = violations.concat(await this.#confirm(violations));
+    if (byCauses.size === 0 && violations.length === this.#recorded.violations.length)
+      return this.#recorded;
     const failing = this.#listUnexcused(violations);
     if (failing.length > 0) {
       if (this.#undecided === undefined)
@@ -81,26 +101,55 @@ export class LossJudge {
       // A proven violation decides the run.
       this.#undecided = undefined;
     }
-    return { verdict: this.#verdict, violations, losses: this.#summarize() };
+    const hasCheck = this.#usedWindows.size > 0 || this.#undecided !== undefined;
+    return { verdict: this.#verdict, violations, ...(hasCheck && { losses: this.#summarize() }) };
   }
 
-  /** Lists the losses that may have caused a violation which has no other excuse. */
+  /** Returns the violations that the excuses by kind have hidden. Those excuses stand if the check is too slow. */
+  async #confirm(violations: readonly ViolationGroup[]): Promise<readonly ViolationGroup[]> {
+    const [kinds, undecided] = [this.#kinds, this.#undecided];
+    const done = violations.filter(
+      (one) => !kinds.findCover(one) || kinds.isExcusedOnlyByKind(one),
+    );
+    const keys = new Set(done.map(({ key }) => key));
+    const doubtful = violations.filter((one) => !keys.has(one.key) && kinds.needsConfirmation(one));
+    const found: ViolationGroup[] = [];
+    for (const [causes, suspects] of Map.groupBy(doubtful, (one) => this.#nameCauses(one))) {
+      if (causes === '') continue;
+      found.push(...this.#listUnexcused(await this.#explain(suspects, found)));
+    }
+    this.#undecided = undecided;
+    return found;
+  }
+
+  #nameCauses(violation: ViolationGroup): string {
+    return this.#listCauses(violation)
+      .map((one) => this.#excuses.indexOf(one))
+      .join();
+  }
+
+  /** Lists the excuses whose weakening may explain a violation. */
   #listCauses(violation: ViolationGroup): readonly Excuse[] {
-    if (this.#findCover(violation)) return [];
+    const [{ model }, run] = [this.#verdict, this.#run];
     return this.#excuses.filter(
-      (loss) =>
-        (this.#windows.get(loss)?.length ?? 0) > 0 &&
-        isInScope(loss, violation, this.#context) &&
-        mayFollowFromLoss(violation, loss, this.#verdict.model, this.#run),
+      (one) =>
+        isInScope(one, violation, this.#context) &&
+        (((this.#windows.get(one)?.length ?? 0) > 0 &&
+          mayFollowFromLoss(violation, one, model, run)) ||
+          (mayFollowFromFlawedWrites(violation, one, model, run) &&
+            hasFlawedWrites(this.#locateFlaws(new Set([one]))))),
     );
   }
 
   #listUnexcused(violations: readonly ViolationGroup[]): readonly ViolationGroup[] {
-    return violations.filter((one) => !one.explainedBy && !this.#findCover(one));
+    return violations.filter((one) => !one.explainedBy && !this.#kinds.findCover(one));
   }
 
-  #findCover(violation: ViolationGroup): Excuse | undefined {
-    return this.#excuses.find((one) => coversByKind(one, violation, this.#context));
+  #locateFlaws(causes: ReadonlySet<Excuse>): AllowedFlaws {
+    const { allowance } = this.#run;
+    const own = deriveAllowance({ ...allowance, permissions: [...causes] });
+    const allowed = locateFlaws({ ...own, stale: allowance.stale }, this.#run);
+    return this.#isLagging ? { ...allowed, stale: [EVERYWHERE] } : allowed;
   }
 
   /** @param suspects - violations with the same possible causes */
@@ -111,33 +160,44 @@ export class LossJudge {
   ): Promise<readonly ViolationGroup[]> {
     const causes = new Set([...earlier, ...suspects.flatMap((one) => this.#listCauses(one))]);
     const needed = new Set(causes);
+    const allowed = this.#locateFlaws(causes);
     const windows = [...causes].flatMap((loss) => this.#windows.get(loss) ?? []);
     for (const window of windows) this.#usedWindows.add(window);
     const deferred: ViolationGroup[] = [];
     const ofModel = this.#recorded.violations.filter(({ invariant }) => invariant === undefined);
     const namedKeys = new Set(ofModel.map(({ key }) => key));
     const isSame = (scope: Scope, one: Scope): boolean => isSameScope(scope, one, namedKeys);
+    const lagEndNs = allowed.stale.length > 0 ? this.#run.finalReadsNs : -Infinity;
     let open = suspects;
     let remaining: readonly ViolationGroup[] = [];
-    for (const weakening of listWeakenings(windows, this.#findLagEndNs())) {
+    for (const weakening of listWeakenings(windows, lagEndNs)) {
       if (open.length === 0) break;
       const scopes = open.map(({ key, invariant }) => ({
         key,
         ...(invariant !== undefined && { invariant }),
       }));
-      const { verdict, violations } = await this.#recheck({ weakening, scopes, namedKeys });
-      const found = violations.filter((one) => {
-        // The key null counts the invalid keys that a verdict does not list.
-        if (one.key !== null && !scopes.some((scope) => isSame(scope, one))) return false;
-        const cover = this.#findCover(one);
-        if (cover !== undefined) needed.add(cover);
-        // A loss that cannot cause the suspects may still explain another violation on their keys.
-        const hasOtherCause = this.#listCauses(one).some((loss) => !causes.has(loss));
-        if (hasOtherCause) deferred.push(one);
-        return cover === undefined && !hasOtherCause;
-      });
-      if (verdict !== undefined && found.length > 0)
-        this.#verdict = preferEvidence(this.#verdict, verdict, found);
+      // A model that allows stale reads has accepted the keys on which only the final reads show a loss.
+      const others = this.#isLagging && weakening.cutNs === Infinity ? [{ key: null }] : [];
+      const request = { weakening, allowed, scopes: [...scopes, ...others], namedKeys };
+      const findings = await this.#recheck(request);
+      if (findings.needsLag === true && !this.#isLagging)
+        for (const one of this.#run.allowance.stale.filter(isLagPermission)) needed.add(one);
+      // The recorded violations may lie in a window.
+      const found = this.#chooseEvidence(findings, windows.length === 0 ? open : []).filter(
+        (one) => {
+          // The key null counts the invalid keys that a verdict does not list.
+          const isRequested = one.key === null || scopes.some((scope) => isSame(scope, one));
+          if (!isRequested && !(others.length > 0 && one.kind === 'lost-write')) return false;
+          const cover = this.#kinds.findCover(one);
+          if (cover !== undefined) needed.add(cover);
+          // A flaw that cannot cause the suspects may still explain another violation on their keys.
+          const hasOtherCause = !cover && this.#listCauses(one).some((each) => !causes.has(each));
+          if (hasOtherCause) deferred.push(one);
+          return cover === undefined && !hasOtherCause;
+        },
+      );
+      if (findings.verdict !== undefined && found.length > 0)
+        this.#verdict = preferEvidence(this.#verdict, findings.verdict, found);
       open = open.filter((scope) => !found.some((one) => isSame(scope, one)));
       remaining = remaining.concat(found);
     }
@@ -149,7 +209,9 @@ export class LossJudge {
       this.#undecided ??= BUDGET_ENDED;
     const failing = this.#listUnexcused(settled);
     const explainedBy = Array.from(needed, ({ declaration }) => declaration);
-    const endNs = Math.max(...windows.map((one) => one.endNs));
+    const endNs = hasFlawedWrites(allowed)
+      ? Infinity
+      : Math.max(...windows.map((one) => one.endNs));
     return [
       ...remaining.filter(
         (one) => !failing.some((known) => known.kind === one.kind && isSame(known, one)),
@@ -161,25 +223,38 @@ export class LossJudge {
     ];
   }
 
-  #findLagEndNs(): number {
-    const { finalReadsNs, faults: injected } = this.#run;
-    const mayLag = this.#excuses.some(
-      ({ allows, needs, faults }) =>
-        allows?.includes('stale-read') === true &&
-        needs === undefined &&
-        wasFaultInjected(faults, injected),
-    );
-    return mayLag ? finalReadsNs : -Infinity;
+  /**
+   * A kind explains more than the bare result of a search, which replaces only the kind `other`.
+   *
+   * @param recorded - the violations that explain a key for which the check has no kinds
+   */
+  #chooseEvidence(
+    { classified, late }: RecheckFindings,
+    recorded: readonly ViolationGroup[],
+  ): readonly ViolationGroup[] {
+    const kinds = this.#kinds;
+    const lateKeys = new Set(late.map(({ key }) => key));
+    const ofLateKeys = late.flatMap((result) => {
+      const isOfKey = ({ key }: ViolationGroup): boolean => key === result.key;
+      const own = classified.filter(isOfKey);
+      const named = this.#listUnexcused(own.length > 0 ? own : recorded.filter(isOfKey)).filter(
+        ({ kind }) => kind !== 'other',
+      );
+      if (named.length > 0) return named;
+      const isExcused =
+        this.#listUnexcused(own).length === 0 && own.some((one) => kinds.isExcusedOnlyByKind(one));
+      return isExcused ? own : [result];
+    });
+    return [
+      ...kinds.resolveMissedWrites(classified.filter(({ key }) => !lateKeys.has(key))),
+      ...ofLateKeys,
+    ];
   }
 
-  async #recheck(
-    request: RecheckRequest,
-  ): Promise<
-    Pick<JudgedViolations, 'violations'> & { readonly verdict?: JudgeVerdict | undefined }
-  > {
-    const [run, allowance] = [this.#run, this.#allowance];
+  async #recheck(request: RecheckRequest): Promise<RecheckFindings> {
+    const [run, budget] = [this.#run, this.#budget];
     try {
-      const onRead = (): void => allowance.throwIfExhausted();
+      const onRead = (): void => budget.throwIfExhausted();
       onRead();
       const history = (this.#history ??= await readHistory(run.history, { onRead }));
       const checked = {
@@ -189,22 +264,26 @@ export class LossJudge {
         checkFile: run.checkFile,
         weakReadsEndNs: run.allowance.hasWeakReads ? run.finalReadsNs : -Infinity,
       };
-      const {
-        verdict,
-        operations,
-        late = [],
-        undecided,
-      } = await recheckRun(checked, request, allowance);
-      this.#undecided ??= undecided;
-      const columns = operations && columnsOf(operations, listOperations(history.columns.refused));
+      const result = await recheckRun(checked, request, budget);
+      const { verdict, operations, late = [], needsLag } = result;
+      this.#undecided ??= result.undecided;
+      const ids = new Set(operations?.map(({ id }) => id));
+      const failed = listOperations(history.columns.refused).filter(({ id }) => !ids.has(id));
+      const columns = operations && columnsOf(operations, failed);
       const classified = verdict ? await classifyVerdict(verdict, { ...run, columns }) : [];
-      const ofDeadlines = late.map((one) => toLateViolation(one, run));
-      return { verdict, violations: [...classified, ...ofDeadlines] };
+      return {
+        verdict,
+        needsLag,
+        classified: classified.filter(
+          ({ kind }) => !this.#isLagging || (kind !== 'stale-read' && kind !== 'stale-or-lost'),
+        ),
+        late: late.map((one) => toLateViolation(one, run, request.allowed)),
+      };
     } catch (error) {
       if (error instanceof ReadAbortedError) this.#undecided ??= BUDGET_ENDED;
       else if (error instanceof UserError) this.#undecided ??= `${error.message}: ${error.why}`;
       else throw error;
-      return { violations: [] };
+      return { classified: [], late: [] };
     }
   }
 

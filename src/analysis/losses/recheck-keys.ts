@@ -1,4 +1,5 @@
 import {
+  type Columns,
   columnsOf,
   type Operation,
   pickColumns,
@@ -12,7 +13,7 @@ import { listOperations } from '../eventual/history.ts';
 import type { AnalysisBudget } from '../judge/analysis-budget.ts';
 import type { HistoryWithModel } from '../judge/choose-model.ts';
 import { judgeHistoryWithModel } from '../judge/judge.ts';
-import { decideWeakenedKey, findLateObserver } from './decide-key.ts';
+import { decideWeakenedKey, findLateObserver, isOnlyStale } from './decide-key.ts';
 import {
   BUDGET_ENDED,
   isSameScope,
@@ -21,6 +22,8 @@ import {
   type RecheckResult,
 } from './recheck.ts';
 import { type WeakenedKey, weakenKey } from './weakened-key.ts';
+import { mayLag } from './weakened-steps.ts';
+import { type AllowedFlaws, hasFlawedWrites, mayHaveTakenEffect } from './weakening.ts';
 
 /** Each round gives the undecided keys more time, so that a hard key cannot hide an easy violation. */
 const SEARCH_NS_BY_ROUND = [50, 400, 3_000, 20_000, 200_000].map((ms) => ms * MILLISECOND);
@@ -31,12 +34,15 @@ export async function recheckKeys(
   request: RecheckRequest,
   limits: AnalysisBudget,
 ): Promise<RecheckResult> {
-  const { model, history } = modelled;
+  const [{ model, history }, { allowed }] = [modelled, request];
   const open = new Set(listWeakenedKeys(modelled, request));
   const refuted: (readonly Operation[])[] = [];
   const late: LateObserver[] = [];
+  let needsLag = false;
   for (const searchNs of SEARCH_NS_BY_ROUND) {
-    const search = { model, windows: request.weakening.windows, limits, searchNs };
+    // Optional steps make some keys too hard to refute, and one violation is enough.
+    if (late.length > 0 && hasFlawedWrites(allowed) && searchNs > EXPLANATION_NS) break;
+    const search = { model, windows: request.weakening.windows, allowed, limits, searchNs };
     for (const key of open) {
       // The evidence of the refuted keys needs the rest of the time.
       if (
@@ -45,15 +51,25 @@ export async function recheckKeys(
       )
         break;
       const decision = await decideWeakenedKey(key, search);
-      if (decision !== undefined) open.delete(key);
-      if (decision === 'refuted') refuted.push(key.operations);
-      const one = decision === 'late' ? await findLateObserver(key, search) : undefined;
+      if (decision === undefined) continue;
+      open.delete(key);
+      needsLag ||= decision.needsLag === true;
+      if (decision.isRefuted === true) refuted.push(key.operations);
+      const one = decision.isLate === true ? await findLateObserver(key, search) : undefined;
       if (one === undefined) continue;
       const operation = toDiagnosedOperation(one, model.describe(one));
-      late.push({ key: one.key ?? null, f: one.f, isRead: isRead(one), operation });
+      const isFreshRead = isRead(one) && !mayLag(one, allowed);
+      late.push({
+        key: one.key ?? null,
+        f: one.f,
+        isFreshRead,
+        isOnlyStale: hasFlawedWrites(allowed) && (await isOnlyStale(key, search)),
+        operation,
+      });
     }
   }
-  if (refuted.length === 0) return { late, undecided: open.size > 0 ? BUDGET_ENDED : undefined };
+  if (refuted.length === 0)
+    return { late, needsLag, undecided: open.size > 0 ? BUDGET_ENDED : undefined };
   const operations = refuted.flat().toSorted((a, b) => a.invoke - b.invoke);
   const columns = columnsOf(operations, listOperations(history.columns.refused));
   const { leftNs: budgetNs, memoryBytesMax, signal } = limits;
@@ -70,21 +86,40 @@ export async function recheckKeys(
     },
   );
   const isDecided = open.size === 0 && verdict.keys.invalid === refuted.length;
-  return { verdict, operations, late, undecided: isDecided ? undefined : BUDGET_ENDED };
+  return { verdict, operations, late, needsLag, undecided: isDecided ? undefined : BUDGET_ENDED };
 }
 
 function* listWeakenedKeys(
   { history: { columns }, model }: HistoryWithModel,
-  { weakening, scopes, namedKeys }: RecheckRequest,
+  { weakening, allowed, scopes, namedKeys }: RecheckRequest,
 ): Generator<WeakenedKey> {
   const { windows, cutNs } = weakening;
   // A shorter prefix has already covered the operations before the latest window.
   const fromNs = cutNs === Infinity ? -Infinity : Math.max(...windows.map(({ endNs }) => endNs));
   const isNew = (row: number): boolean =>
     (columns.invokeTime[row] ?? 0) >= fromNs && (columns.returnTime[row] ?? 0) < cutNs;
+  const failed = Map.groupBy(listFailedAttempts(columns, allowed), ({ key = null }) => key);
   for (const rows of rowsByKey(columns)) {
     const key = columns.keys[columns.key[rows[0] ?? 0] ?? -1] ?? null;
     if (rows.some(isNew) && scopes.some((scope) => isSameScope(scope, { key }, namedKeys)))
-      yield weakenKey(new Table(pickColumns(columns, rows)).operations(), model, weakening);
+      yield weakenKey(
+        new Table(pickColumns(columns, rows)).operations(),
+        failed.get(key) ?? [],
+        model,
+        weakening,
+      );
   }
+}
+
+/** The history keeps no completion of a failed operation, but it precedes the next invocation of its process. */
+function listFailedAttempts(columns: Columns, allowed: AllowedFlaws): readonly Operation[] {
+  if (allowed.appliedDespiteFailure.length === 0) return [];
+  const failed = listOperations(columns.refused);
+  const all = [...listOperations(columns), ...failed].toSorted((a, b) => a.invoke - b.invoke);
+  const successors = new Map<Operation, Operation | undefined>();
+  for (const own of Map.groupBy(all, ({ process }) => process).values())
+    for (const [i, one] of own.entries()) successors.set(one, own[i + 1]);
+  return failed
+    .filter((one) => mayHaveTakenEffect(one, allowed))
+    .map((one) => ({ ...one, return: (successors.get(one)?.invoke ?? Infinity) - 0.2 }));
 }

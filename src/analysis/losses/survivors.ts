@@ -18,27 +18,65 @@ export function weakenExceptSurvivors(
   const recorded = cutHistory(operations, weakening);
   const inside = new Set(recorded.filter((one) => findWindow(one, weakening)));
   if (inside.size === 0) return recorded;
-  const writers = new Map<string, Operation[]>();
-  for (const one of recorded.filter(({ applied }) => applied))
-    for (const value of values.writes(one))
-      getOrCreate(writers, canonicalJson(value), () => []).push(one);
-  const firstWrites = new Map(
-    Array.from(writers, ([value, [first]]) => [value, first?.invoke ?? 0]),
+  const { writers, firstWrites } = indexWriters(
+    recorded.filter(({ applied }) => applied),
+    values,
   );
+  const endNs = Math.max(...weakening.windows.map((one) => one.endNs));
+  const mayBeLost = (one: Operation): boolean =>
+    inside.has(one) || (one.outcome === 'info' && one.invokeTime < endNs);
+  const firstRemoval =
+    recorded.find((one) => mayBeLost(one) && removesCell(one))?.invoke ?? Infinity;
   const [survivors, lagging] = [new Map<number, Operation>(), new Set<number>()];
   for (const one of recorded) {
     if (one.outcome !== 'ok' || inside.has(one)) continue;
     const mayLag = one.invokeTime < weakening.lagEndNs && isReadOnly(one);
+    if (mayLag && one.return > firstRemoval && hasAbsentCell(one)) lagging.add(one.id);
     for (const value of values.observes(one, firstWrites)) {
-      const [writer, other] = writers.get(canonicalJson(value)) ?? [];
-      if (writer === undefined || other !== undefined || !inside.has(writer)) continue;
-      if (mayLag) lagging.add(one.id);
-      else getOrCreate(survivors, writer.id, () => withoutReads(writer));
+      const sources = writers.get(canonicalJson(value)) ?? [];
+      const [writer, other] = sources;
+      if (mayLag && sources.some(mayBeLost)) lagging.add(one.id);
+      else if (writer !== undefined && other === undefined && inside.has(writer))
+        getOrCreate(survivors, writer.id, () => withoutReads(writer));
     }
   }
   return weakenOutcomes(recorded, weakening)
     .filter(({ id }) => !lagging.has(id))
     .map((one) => survivors.get(one.id) ?? one);
+}
+
+function removesCell({ input }: Operation): boolean {
+  return asArrayOrEmpty(input).some((step) => asArrayOrEmpty(step)[0] === 'delete');
+}
+
+function hasAbsentCell({ output }: Operation): boolean {
+  return asArrayOrEmpty(output).some((step) => asArrayOrEmpty(step)[2] === null);
+}
+
+/** Returns the operations that were the only ones to write a value which another one has observed. */
+export function findObservedWriters(
+  attempts: readonly Operation[],
+  values: ReadWriteValueExtractor,
+): ReadonlySet<Operation> {
+  const { writers, firstWrites } = indexWriters(attempts, values);
+  const observed = new Set<Operation>();
+  for (const one of attempts.filter(({ outcome }) => outcome === 'ok'))
+    for (const value of values.observes(one, firstWrites)) {
+      const [writer, other] = writers.get(canonicalJson(value)) ?? [];
+      if (writer !== undefined && writer !== one && other === undefined) observed.add(writer);
+    }
+  return observed;
+}
+
+function indexWriters(attempts: readonly Operation[], values: ReadWriteValueExtractor) {
+  const writers = new Map<string, Operation[]>();
+  for (const one of attempts)
+    for (const value of values.writes(one))
+      getOrCreate(writers, canonicalJson(value), () => []).push(one);
+  const firstWrites = new Map(
+    Array.from(writers, ([value, [first]]) => [value, first?.invoke ?? 0]),
+  );
+  return { writers, firstWrites };
 }
 
 /** A transaction may survive although another one that it has read is lost. */

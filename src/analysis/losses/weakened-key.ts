@@ -6,7 +6,7 @@ import {
   REGISTER_EXTRACTOR,
   TRANSACTION_EXTRACTOR,
 } from '../anomalies/provenance.ts';
-import { isRead } from '../anomalies/relaxation.ts';
+import { isRead, makeIndeterminate } from '../anomalies/relaxation.ts';
 import { weakenExceptSurvivors } from './survivors.ts';
 import { cutHistory, findWindow, type Weakening, weakenOutcomes } from './weakening.ts';
 
@@ -14,6 +14,8 @@ export interface WeakenedKey {
   /** The operations before the cut, with their recorded outcomes. */
   readonly recorded: readonly Operation[];
   readonly operations: readonly Operation[];
+  /** The failed operations that may have taken effect. They return when their process continues. */
+  readonly failed: readonly Operation[];
   /** The time before which a weakened operation takes effect, if it ever does, by its id. */
   readonly deadlinesNs: ReadonlyMap<number, number>;
 }
@@ -28,8 +30,13 @@ const VALUES_BY_MODEL: ReadonlyMap<string, ReadWriteValueExtractor> = new Map([
   ['queue', COLLECTION_EXTRACTOR],
 ]);
 
+export function findValueExtractor(model: Model): ReadWriteValueExtractor | undefined {
+  return MODELS.get(model.name) === model ? VALUES_BY_MODEL.get(model.name) : undefined;
+}
+
 export function weakenKey(
   all: readonly Operation[],
+  allFailed: readonly Operation[],
   model: Model,
   weakening: Weakening,
 ): WeakenedKey {
@@ -37,7 +44,7 @@ export function weakenKey(
   // With an unknown result, an operation such as an empty dequeue could gain an effect.
   const relevant = recorded.filter((one) => !findWindow(one, weakening) || !model.isReadOnly(one));
   const isBuiltIn = MODELS.get(model.name) === model;
-  const values = isBuiltIn ? VALUES_BY_MODEL.get(model.name) : undefined;
+  const values = findValueExtractor(model);
   const deadlinesNs = new Map<number, number>();
   let firstNs = Infinity;
   for (const one of relevant) {
@@ -52,8 +59,16 @@ export function weakenKey(
     ? weakenExceptSurvivors(relevant, weakening, values, isRead)
     : weakenOutcomes(relevant, weakening).filter((one) => !mayLag(one));
   for (const { id, outcome } of operations) if (outcome === 'ok') deadlinesNs.delete(id);
-  const key = { recorded, operations, deadlinesNs };
-  return model.structure === 'queue' ? removeSpareDequeues(key) : key;
+  const failed = allFailed.filter(({ invokeTime }) => invokeTime < weakening.cutNs);
+  const key = { recorded, operations, failed, deadlinesNs };
+  return model.structure === 'queue' ? addFailedDequeues(removeSpareDequeues(key)) : key;
+}
+
+/** The classification has already removed the elements of failed enqueues. */
+function addFailedDequeues(key: WeakenedKey): WeakenedKey {
+  const dequeues = key.failed.filter(({ f }) => f === 'dequeue').map(makeIndeterminate);
+  const operations = [...key.operations, ...dequeues].toSorted((a, b) => a.invoke - b.invoke);
+  return { ...key, operations, failed: [] };
 }
 
 /**
@@ -73,7 +88,7 @@ function removeSpareDequeues(key: WeakenedKey): WeakenedKey {
   for (const one of recorded)
     if (spare.has(one.id) && waiting.delete(getQueueElementJson(one))) spare.delete(one.id);
   return {
-    recorded,
+    ...key,
     operations: operations.filter(({ id }) => !spare.has(id)),
     deadlinesNs: new Map(),
   };

@@ -8,6 +8,45 @@ export interface LossWindow {
   readonly endNs: number;
 }
 
+/** The operations that a permission concerns. */
+export interface Extent {
+  readonly fromNs: number;
+  readonly toNs: number;
+  readonly key: string | undefined;
+  readonly f?: string | undefined;
+}
+
+export const EVERYWHERE: Extent = { fromNs: -Infinity, toNs: Infinity, key: undefined };
+
+/** The `Allowance` of a run, apart from its loss windows, as data that a thread can receive. */
+export interface AllowedFlaws {
+  readonly stale: readonly Extent[];
+  readonly lost: readonly Extent[];
+  readonly repeated: readonly Extent[];
+  readonly appliedDespiteFailure: readonly Extent[];
+  /** The times at which a node was down, so that the requests to it have certainly failed. */
+  readonly outages: readonly (Extent & { readonly node: string })[];
+  /** The start of each round of final reads. */
+  readonly finalRoundsNs: readonly number[];
+}
+
+export function hasFlawedWrites({ lost, repeated, appliedDespiteFailure }: AllowedFlaws): boolean {
+  return lost.length + repeated.length + appliedDespiteFailure.length > 0;
+}
+
+export function mayHaveTakenEffect(failed: Operation, allowed: AllowedFlaws): boolean {
+  const outages = allowed.outages.filter(({ node }) => node === failed.node);
+  return isWithin(allowed.appliedDespiteFailure, failed) && !isWithin(outages, failed);
+}
+
+export function isWithin(extents: readonly Extent[], one: Timed & Pick<Operation, 'key'>): boolean {
+  const endNs = one.returnTime < Infinity ? one.returnTime : one.invokeTime;
+  return extents.some(
+    ({ key = one.key, fromNs, toNs }) =>
+      key === one.key && fromNs <= endNs && one.invokeTime <= toNs,
+  );
+}
+
 /** Describes a history to check: the operations before `cutNs`, with those in the windows weakened. */
 export interface Weakening {
   /** In the order of their events. */

@@ -28,7 +28,7 @@ export function findLossWindows(excuse: Permission, run: RunEvidence): readonly 
   });
 }
 
-function listLossEvents(excuse: Permission, run: RunEvidence): readonly Interval[] {
+export function listLossEvents(excuse: Permission, run: RunEvidence): readonly Interval[] {
   const { faults, needs, needsOldLeader = false } = excuse;
   const named = listFaults(
     run.events.filter((one) => one.type !== 'inject' || wasFaultInjected(faults, [one])),

@@ -58,7 +58,11 @@ export function describeLossCheck(losses: LossCheck | undefined): readonly strin
     );
   const more = windows.length > times.length ? `, and ${windows.length - times.length} more` : '';
   return [
-    `${Math.ceil(100 * operationShare)}% of the operations may be lost, and count as unknown: ${times.join(', ')}${more}`,
+    ...(windows.length === 0
+      ? []
+      : [
+          `${Math.ceil(100 * operationShare)}% of the operations may be lost, and count as unknown: ${times.join(', ')}${more}`,
+        ]),
     ...(undecided === undefined ? [] : [describeUndecidedLoss(undecided)]),
   ];
 }
