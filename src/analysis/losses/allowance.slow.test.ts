@@ -228,6 +228,23 @@ test('a failed write and a loss in a window explain one key together', async () 
   ]);
 });
 
+test('a repeated increment and a loss in a window explain one key together', async () => {
+  const weaknesses = [WINDOW, { allows: ['duplicate'] }] as const;
+  const text = '1 incr 1!; 2 incr 1 1; 3 read null 2; 11.5 incr 1 3; 20 incr 1 3';
+  const judge = async (all: string) => (await assess('counter', all, { weaknesses })).result;
+  expect([await judge(text), await judge(`${text}; 21 incr 1 3`)]).toEqual(['excused', 'rejected']);
+});
+
+test.each([
+  ['unique-ids', 'SECOND generate null 1; 15 generate null 1'],
+  ['lease-lock', 'SECOND acquire 5 1; 15 acquire 5 1'],
+])('a window hides no second issue of a value from before it in %s', async (model, text) => {
+  const weaknesses = [{ ...WINDOW, allows: ['lost-write', 'duplicate'] }] as const;
+  const judge = async (second: string) =>
+    (await assess(model, text.replace('SECOND', second), { weaknesses })).result;
+  expect([await judge('11.5'), await judge('3')]).toEqual(['excused', 'rejected']);
+});
+
 describe('with stale reads and a loss window', () => {
   const options = { weaknesses: [WINDOW, { allows: ['stale-read'] }], hasWeakReads: true } as const;
 

@@ -167,6 +167,9 @@ export class LossJudge {
     const ofModel = this.#recorded.violations.filter(({ invariant }) => invariant === undefined);
     const namedKeys = new Set(ofModel.map(({ key }) => key));
     const isSame = (scope: Scope, one: Scope): boolean => isSameScope(scope, one, namedKeys);
+    // A flaw that cannot cause the suspects may still explain another violation on their keys.
+    const hasOtherCause = (one: ViolationGroup): boolean =>
+      this.#listCauses(one).some((each) => !causes.has(each));
     const lagEndNs = allowed.stale.length > 0 ? this.#run.finalReadsNs : -Infinity;
     let open = suspects;
     let remaining: readonly ViolationGroup[] = [];
@@ -183,19 +186,20 @@ export class LossJudge {
       if (findings.needsLag === true && !this.#isLagging)
         for (const one of this.#run.allowance.stale.filter(isLagPermission)) needed.add(one);
       // The recorded violations may lie in a window.
-      const found = this.#chooseEvidence(findings, windows.length === 0 ? open : []).filter(
-        (one) => {
-          // The key null counts the invalid keys that a verdict does not list.
-          const isRequested = one.key === null || scopes.some((scope) => isSame(scope, one));
-          if (!isRequested && !(others.length > 0 && one.kind === 'lost-write')) return false;
-          const cover = this.#kinds.findCover(one);
-          if (cover !== undefined) needed.add(cover);
-          // A flaw that cannot cause the suspects may still explain another violation on their keys.
-          const hasOtherCause = !cover && this.#listCauses(one).some((each) => !causes.has(each));
-          if (hasOtherCause) deferred.push(one);
-          return cover === undefined && !hasOtherCause;
-        },
+      const evidence = this.#chooseEvidence(
+        findings,
+        windows.length === 0 ? open : [],
+        hasOtherCause,
       );
+      const found = evidence.filter((one) => {
+        // The key null counts the invalid keys that a verdict does not list.
+        const isRequested = one.key === null || scopes.some((scope) => isSame(scope, one));
+        if (!isRequested && !(others.length > 0 && one.kind === 'lost-write')) return false;
+        const cover = this.#kinds.findCover(one);
+        if (cover !== undefined) needed.add(cover);
+        else if (hasOtherCause(one)) deferred.push(one);
+        return cover === undefined && !hasOtherCause(one);
+      });
       if (findings.verdict !== undefined && found.length > 0)
         this.#verdict = preferEvidence(this.#verdict, findings.verdict, found);
       open = open.filter((scope) => !found.some((one) => isSame(scope, one)));
@@ -231,10 +235,12 @@ export class LossJudge {
   #chooseEvidence(
     { classified, late }: RecheckFindings,
     recorded: readonly ViolationGroup[],
+    hasOtherCause: (one: ViolationGroup) => boolean,
   ): readonly ViolationGroup[] {
     const kinds = this.#kinds;
     const lateKeys = new Set(late.map(({ key }) => key));
     const ofLateKeys = late.flatMap((result) => {
+      if (hasOtherCause(result)) return [result];
       const isOfKey = ({ key }: ViolationGroup): boolean => key === result.key;
       const own = classified.filter(isOfKey);
       const named = this.#listUnexcused(own.length > 0 ? own : recorded.filter(isOfKey)).filter(

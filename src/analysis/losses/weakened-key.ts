@@ -1,4 +1,5 @@
 import { type Model, MODELS, type Operation } from '../../../checker/index.ts';
+import { canonicalJson } from '../../../checker/internal.ts';
 import { getQueueElementJson } from '../anomalies/queue-losses.ts';
 import {
   COLLECTION_EXTRACTOR,
@@ -30,6 +31,11 @@ const VALUES_BY_MODEL: ReadonlyMap<string, ReadWriteValueExtractor> = new Map([
   ['queue', COLLECTION_EXTRACTOR],
 ]);
 
+const ISSUING_FUNCTIONS: ReadonlyMap<string, string> = new Map([
+  ['unique-ids', 'generate'],
+  ['lease-lock', 'acquire'],
+]);
+
 export function findValueExtractor(model: Model): ReadWriteValueExtractor | undefined {
   return MODELS.get(model.name) === model ? VALUES_BY_MODEL.get(model.name) : undefined;
 }
@@ -55,13 +61,37 @@ export function weakenKey(
   }
   const mayLag = (one: Operation): boolean =>
     isBuiltIn && isRead(one) && firstNs < one.invokeTime && one.invokeTime < weakening.lagEndNs;
+  const reissued = isBuiltIn ? findReissuedValues(relevant, model, weakening) : undefined;
   const operations = values
     ? weakenExceptSurvivors(relevant, weakening, values, isRead)
-    : weakenOutcomes(relevant, weakening).filter((one) => !mayLag(one));
+    : weakenOutcomes(relevant, weakening)
+        .filter((one) => !mayLag(one))
+        .map((one) => reissued?.get(one.id) ?? one);
   for (const { id, outcome } of operations) if (outcome === 'ok') deadlinesNs.delete(id);
   const failed = allFailed.filter(({ invokeTime }) => invokeTime < weakening.cutNs);
   const key = { recorded, operations, failed, deadlinesNs };
   return model.structure === 'queue' ? addFailedDequeues(removeSpareDequeues(key)) : key;
+}
+
+/**
+ * Returns the operations that got the id or the token of an earlier one outside the windows. Whether or
+ * not they are lost, they show that the earlier one was, so they keep their results.
+ */
+function findReissuedValues(
+  operations: readonly Operation[],
+  { name }: Model,
+  weakening: Weakening,
+): ReadonlyMap<number, Operation> {
+  const f = ISSUING_FUNCTIONS.get(name);
+  const durable = new Map<string, Operation>();
+  const reissued = new Map<number, Operation>();
+  for (const one of operations) {
+    if (one.f !== f || one.outcome !== 'ok' || !one.applied) continue;
+    const value = canonicalJson(one.output);
+    if (!findWindow(one, weakening)) durable.set(value, one);
+    else if ((durable.get(value)?.return ?? Infinity) < one.invoke) reissued.set(one.id, one);
+  }
+  return reissued;
 }
 
 /** The classification has already removed the elements of failed enqueues. */
