@@ -10,7 +10,7 @@ import type { RunRules } from '../../plan/rules.ts';
 /** The typical size of the two lines of an operation in the history. */
 const HISTORY_BYTES_PER_OPERATION = { plain: 220, transaction: 390 };
 /** The memory that a check of the whole history needs per byte of the file. */
-const MEMORY_PER_HISTORY_BYTE = { permanentKeys: 1, balances: 3 };
+const MEMORY_PER_HISTORY_BYTE = { permanentKeys: 1, balances: 3, keyGroups: 5 };
 /** The assumed rate of a closed loop, until the run has measured it. */
 const CLOSED_LOOP_RATE_PER_SECOND = 10_000;
 /** A smaller prediction is reported only if it does not fit. */
@@ -24,12 +24,10 @@ const SAMPLE_TIME_FACTOR = 3;
 function checkableBytesMax({ budget }: RunRules, { workload, isolation }: WorkloadPlan): number {
   if (workload.hasPermanentKeys === true)
     return budget.memoryBytes / MEMORY_PER_HISTORY_BYTE.permanentKeys;
-  // At the strictest level, a bank is checked key by key.
-  const { hasLevels, spansKeys } = needsOf(workload);
-  const hasBalances = hasLevels && !spansKeys && isolation !== 'strict-serializable';
-  return hasBalances && isolation !== undefined
-    ? budget.memoryBytes / MEMORY_PER_HISTORY_BYTE.balances
-    : Infinity;
+  // At the strictest level, key groups are checked one by one, and the plan has no level.
+  if (isolation === undefined || needsOf(workload).spansKeys) return Infinity;
+  const check = workload.check === 'balances' ? 'balances' : 'keyGroups';
+  return budget.memoryBytes / MEMORY_PER_HISTORY_BYTE[check];
 }
 
 function estimateRate({ workloads }: RunPlan, { load }: WorkloadPlan): number {
