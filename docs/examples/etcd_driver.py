@@ -8,25 +8,20 @@ def encode(text):
 def post(path, request):
     connection.request("POST", "/v3/kv/" + path, json.dumps(request))
     response = connection.getresponse()
-    result = json.loads(response.read())
     if response.status != 200:
-        raise OSError(result)
-    return result
+        raise OSError(json.load(response))
+    return json.load(response)
 
-def decode(stored):
-    text = base64.b64decode(stored).decode(errors="replace")
-    try:
-        return json.loads(text)
-    except ValueError:
-        return text  # Gong reports the damaged value.
+def decode(data):  # A damaged value stays text, so that Gong reports it.
+    try: return json.loads(data)
+    except ValueError: return data.decode(errors="replace")
 
 def handle(body):
     global connection, serializable
     if body["type"] == "describe":
-        weak = body["read_mode"] == "serializable"
         return {"name": "etcd", "functions": ["read", "write", "cas"],
                 "read_modes": ["linearizable", "serializable"],
-                "consistency": "weaker" if weak else "linearizable"}
+                "consistency": "weaker" if body["read_mode"] == "serializable" else "linearizable"}
     if body["type"] == "init":
         connection = http.client.HTTPConnection(body["host"], body["port"], timeout=1)
         serializable = body["read_mode"] == "serializable"
@@ -34,13 +29,12 @@ def handle(body):
     key = encode(body["key"])
     if body["type"] == "read":
         found = post("range", {"key": key, "serializable": serializable}).get("kvs")
-        return {"value": decode(found[0].get("value", "")) if found else None}
+        return {"value": decode(base64.b64decode(found[0].get("value", ""))) if found else None}
     if body["type"] == "write":
         post("put", {"key": key, "value": encode(json.dumps(body["value"]))})
         return {}
-    same = {"key": key, "target": "VALUE", "value": encode(json.dumps(body["from"]))}
-    if body["from"] is None:
-        same = {"key": key, "target": "VERSION", "version": 0}
+    same = ({"key": key, "target": "VERSION", "version": 0} if body["from"] is None
+            else {"key": key, "target": "VALUE", "value": encode(json.dumps(body["from"]))})
     put = {"request_put": {"key": key, "value": encode(json.dumps(body["to"]))}}
     done = post("txn", {"compare": [same], "success": [put]}).get("succeeded")
     return {} if done else {"type": "error", "code": 22}
