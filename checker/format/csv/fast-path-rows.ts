@@ -236,9 +236,12 @@ export class FastPathRowParser {
     const hasTime = columns.time >= 0;
     if (hasTime && !this.#readTime(columns.time, bytes)) return false;
     const time = hasTime ? operations.instants.toNs(this.#times) : pairing.position;
-    const valueColumn = type === INVOKE ? columns.input : type === OK ? columns.output : -1;
-    const own = this.#cellValueId(valueColumn, bytes);
-    const value = own === NULL_VALUE_ID ? this.#cellValueId(columns.value, bytes) : own;
+    // The general reader remarks on the spelling of a number even in a cell that it does not use.
+    const common = this.#cellValueId(columns.value, bytes);
+    const input = this.#cellValueId(columns.input, bytes);
+    const output = this.#cellValueId(columns.output, bytes);
+    const own = type === INVOKE ? input : type === OK ? output : NULL_VALUE_ID;
+    const value = own === NULL_VALUE_ID ? common : own;
     // The argument of a read may reveal the shape of the history.
     if (type === INVOKE && its.isRead && value < NULL_VALUE_ID) return false;
     if (

@@ -121,7 +121,7 @@ function compare(tableOf: (random: Random, odd: number) => string): void {
       else seen.histories++;
     }),
     // The example has an operation of a process with the name `nemesis`.
-    { numRuns: propertyTestRuns(1500), examples: [[552_298_142]] },
+    { numRuns: propertyTestRuns(1500), examples: [[552_298_142], [-666_561_767]] },
   );
   expect(seen.histories).toBeGreaterThan(seen.errors / 4);
   expect(seen.errors).toBeGreaterThan(0);
