@@ -42,7 +42,7 @@ const ROOT = path.resolve(import.meta.dirname, '../..');
 const SHELL_PRELUDE = `
 gong() {
   case "$*" in *--compose*) return ;; esac
-  local scheme=$(case "$*" in *redis*) echo redis ;; *) echo postgres ;; esac)
+  local scheme=$(case "$*" in *redis*) echo redis ;; *mariadb*) echo mysql ;; *) echo postgres ;; esac)
   local -x WRITER_URL=$scheme://127.0.0.1:1 READER_URL=$scheme://127.0.0.1:2 PROXY_URL=$scheme://127.0.0.1:3
   case $1 in
     run | test | hunt | nightly | compare | sweep | bench) "$NODE" "$GONG" "$@" --dry-run ;;

@@ -27,10 +27,12 @@ export function describeVisibility({
     const missed = `${own.neverVisible} of ${plural(own.writes, 'write')} never became visible there`;
     return `${text}; ${missed}${isRival ? '; the store has two primaries' : ''}`;
   });
-  const measured = visibility
-    .filter(({ node, writes }) => writes >= WRITES_MIN && !behind.some((one) => one.node === node))
+  const measured = visibility.filter(
+    ({ node, writes }) => writes >= WRITES_MIN && !behind.some((one) => one.node === node),
+  );
+  const lagging = measured
+    .filter(({ missed }) => missed > 0)
     .toSorted((a, b) => (b.p99Ns ?? 0) - (a.p99Ns ?? 0));
-  const lagging = measured.filter(({ missed }) => missed > 0);
   const current = measured.filter(({ missed }) => missed === 0);
   const places = current.flatMap((one) => (one.node === null ? [] : formatNodeWithRole(one)));
   const unread = visibility.filter(

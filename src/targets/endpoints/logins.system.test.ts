@@ -173,7 +173,7 @@ describe.runIf(await isTestDependencyAvailable('redis'))('Redis', () => {
     ['rediss://app:{pw}@{alias}?ssl_ca_certs={ca.pem}&ssl_check_hostname=false', /^accepted/],
     ['rediss://app:wrong@{tls}?cacert={ca.pem}', /E467.*WRONGPASS/],
     ['redis://{plain}', /E467.*requires a password/],
-    ['redis://limited:{pw}@{plain}', /E467.*NOPERM.*\+info/],
+    ['redis://limited:{pw}@{plain}', /^accepted/],
     ['redis://app:{pw}@{plain}/99', /E467.*refused the database/],
     ['rediss://app:{pw}@{tls}', /E485.*unknown CA.*cacert=/],
     ['rediss://app:{pw}@{alias}?cacert={ca.pem}', /E485.*another name/],
