@@ -1,5 +1,8 @@
 /** How the servers of `--endpoints` relate to each other. Gong learns this before its first write. */
 
+/** The number of connections in which Gong looks for the primary, because a load balancer may choose replicas. */
+export const SEARCHES_FOR_PRIMARY_MAX = 8;
+
 export interface TopologyServer {
   readonly url: string;
   /**

@@ -44,9 +44,11 @@ export class Deployment {
 
   /** The status of a server whose login may not run `INFO`. */
   assumeStatus(url: string): NodeStatus {
-    const { role } = this.#topology.servers.find((one) => one.url === url) ?? {};
+    const { servers } = this.#topology;
+    const { role } = servers.find((one) => one.url === url) ?? {};
     if (role === 'replica') return { role: 'follower', term: 0, isReadOnly: true };
-    return role === 'primary' ? { role: 'leader', term: 0 } : {};
+    const hasReplica = servers.some((one) => one.role === 'replica');
+    return role === 'primary' || hasReplica ? { role: 'leader', term: 0 } : {};
   }
 
   /** Follows a probe. It covers a setting that the login could not read, or that has changed since. */

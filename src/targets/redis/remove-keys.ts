@@ -2,10 +2,12 @@ import type { KeyRemovalServers } from '../../contracts/footprint.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { buildClusterTopology } from './cluster-topology.ts';
 import { Server } from './server.ts';
-import { readServerReport, type ServerReport } from './server-report.ts';
+import { askServer, type ServerReport } from './server-report.ts';
 import { slotOf } from './slots.ts';
 import { resolveRoles } from './topology.ts';
 import { guardWrite } from './write-guard.ts';
+import { SEARCHES_FOR_PRIMARY_MAX } from '../../contracts/topology.ts';
+import { getOrCreate } from '../../lib/get-or-create.ts';
 
 type ToCommands = (keys: readonly string[]) => readonly (readonly string[])[];
 
@@ -18,9 +20,14 @@ export async function removeKeys(
   servers: KeyRemovalServers,
   keyPrefix: string,
   areIndependent: boolean,
+  search = 1,
 ): Promise<number> {
   const { urls, timeoutNs } = servers;
-  const settled = await Promise.allSettled(urls.map((url) => readServerReport(url, timeoutNs)));
+  await using owned = new AsyncDisposableStack();
+  const connections = new Map<string, Server>();
+  const connect = (url: string): Server =>
+    getOrCreate(connections, url, () => owned.use(new Server(url, timeoutNs)));
+  const settled = await Promise.allSettled(urls.map(async (url) => askServer(connect(url), url)));
   const reports = settled.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
   const errors = settled.flatMap((one): unknown[] =>
     one.status === 'rejected' ? [one.reason] : [],
@@ -30,7 +37,7 @@ export async function removeKeys(
     : listPrimaries(reports, servers, errors.length === 0);
   let count = 0;
   for (const [url, toCommands] of primaries) {
-    await using server = new Server(url, timeoutNs);
+    const server = connect(url);
     for await (const keys of server.scan(`${keyPrefix}*`)) {
       if (keys instanceof Error) throw keys;
       if (keys.length === 0) continue;
@@ -38,6 +45,8 @@ export async function removeKeys(
     }
   }
   if (primaries.length > 0 && !(areIndependent && errors.length > 0)) return count;
+  if (errors.length === 0 && search < SEARCHES_FOR_PRIMARY_MAX)
+    return await removeKeys(servers, keyPrefix, areIndependent, search + 1);
   throw (
     errors.find((one) => one instanceof UserError) ??
     errors[0] ??

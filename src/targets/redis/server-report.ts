@@ -47,6 +47,11 @@ const EMPTY_WRITE_SCRIPT = '#!lua\nreturn 1';
 /** @throws UserError (`usage`): GONG-E918, and those of `requireAccess`; Error if the server does not respond */
 export async function readServerReport(url: string, timeoutNs: number): Promise<ServerReport> {
   await using server = new Server(url, timeoutNs);
+  return await askServer(server, url);
+}
+
+/** Like `readServerReport`, for the server to which a load balancer has sent this connection. */
+export async function askServer(server: Server, url: string): Promise<ServerReport> {
   await server.requireAccess(['PING']);
   const ask: Ask = (...args) => server.sendOptional(...args);
   const text = await ask('INFO');

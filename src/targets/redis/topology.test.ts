@@ -113,6 +113,26 @@ test('one writable server of a hidden role is used with a warning', async () => 
   expect(warnings[0]).toContain('cannot see the role of n1');
 });
 
+test('a server of a hidden role leads if the other one is a replica', async () => {
+  const denied = ['INFO', 'ROLE'];
+  const primary = await serve({ denied });
+  const { target } = await adopt([await serve({ denied, source: primary }), primary]);
+  expect(await target.probe(primary.url, timeoutNs)).toMatchObject({ role: 'leader' });
+});
+
+test('remove-keys tries further connections if a load balancer has chosen a replica', async () => {
+  const [balancer, source] = [await serve(), await serve()];
+  const { handle } = balancer;
+  let connections = 0;
+  balancer.handle = (command) => {
+    if (command[0] === 'PING' && connections++ % 2 === 0) balancer.state.source = source;
+    else if (command[0] === 'PING') delete balancer.state.source;
+    return handle(command);
+  };
+  const servers = { urls: [balancer.url], timeoutNs };
+  expect(await makeRedisTarget().footprint?.removeKeys?.(servers, 'gong-')).toBe(1);
+});
+
 test('the servers of another store, which knows neither INFO nor ROLE, all get writes', async () => {
   const { servers } = await read([await startFakeServer(), await startFakeServer()]);
   expect(servers).toMatchObject([1, 2].map(() => ({ role: 'unknown', guard: undefined })));

@@ -80,7 +80,7 @@ function requireKnownPrimary(servers: readonly NamedReport[]): void {
     code: 'GONG-E916',
     what: `${listNames(writable)} may accept writes, and Gong cannot see which of them replicates`,
     why: `the login may run neither INFO nor ROLE on ${listNames(hidden)}, and a write to a replica would make it differ from its primary`,
-    fix: 'grant the user +info, or name the primary, as in --primary n1',
+    fix: 'grant the user +info, or name the server to which the application writes: --primary NODE',
   });
 }
 

@@ -4,6 +4,7 @@ import { Connection, type ConnectionOptions } from './connection.ts';
 import { withServerSession } from './server-settings.ts';
 import { KV_TABLE_NAME, type QueryFunction } from './wire.ts';
 import type { ReplicatedTopology } from './topology.ts';
+import { SEARCHES_FOR_PRIMARY_MAX } from '../../contracts/topology.ts';
 
 /** One server in a search for volatile data. */
 export interface InspectedServer {
@@ -63,23 +64,29 @@ export function makeSqlFootprint(
     fullStorePattern: FULL_STORE_PATTERN,
     async removeKeys({ urls, primary, timeoutNs }, keyPrefix) {
       const servers = await topology?.adoptReachable({ endpoints: urls, primary, timeoutNs });
-      return tryEachServer(servers?.map(({ url }) => url) ?? urls, async (url) => {
+      const inOrder = servers?.toSorted(
+        (a, b) => Number(a.role === 'replica') - Number(b.role === 'replica'),
+      );
+      return tryEachServer(inOrder?.map(({ url }) => url) ?? urls, async (url) => {
         const options = optionsOf(url);
         using connection = new Connection(options);
-        const deleteBatch = async (query: QueryFunction): Promise<number> => {
-          if ((await topology?.isReplica(url, query)) === true)
-            throw new Error('the server is a replica or read-only');
+        const deleteBatch = async (query: QueryFunction): Promise<number | undefined> => {
+          if ((await topology?.isReplica(url, query)) === true) return undefined;
           const pattern = `${keyPrefix}%`;
           return (await options.wire.deleteMatching(query, pattern, DELETED_ROWS_MAX)).matched;
         };
-        for (let count = 0; ;) {
+        for (let count = 0, searches = 0; searches < SEARCHES_FOR_PRIMARY_MAX;) {
           const deleted = await connection.runInSession(timeoutNs, deleteBatch).catch((error) => {
             if (options.wire.classifyError(error)?.kind === 'no-table') return 0;
             throw error;
           });
           if (deleted === 0) return count;
-          count += deleted;
+          count += deleted ?? 0;
+          if (deleted !== undefined) continue;
+          connection[Symbol.dispose]();
+          searches++;
         }
+        throw new Error('the server is a replica or read-only');
       });
     },
   };

@@ -95,7 +95,7 @@ function findPrimaries(
       code: 'GONG-E916',
       what: `${listNodes(writable)} accept writes, and the login cannot see which of them replicates`,
       why: 'a write to a replica can stop its replication',
-      fix: `grant the user ${privilege}, or state the primary, as in --primary ${suggestPrimary(writable)}`,
+      fix: `grant the user ${privilege}, or name the server to which the application writes: --primary ${suggestPrimary(writable)}`,
     });
   }
   const certain = writable.filter(
@@ -104,13 +104,13 @@ function findPrimaries(
   if (certain.length > 0 || writable.length === 0) return certain;
   const likely = writable.filter((server) => leadsDespiteSource(server, all));
   if (new Set(likely.map(({ state }) => state.id)).size === 1) return likely;
-  const possible = writable.filter(({ state }) => state.mayLead || state.replication === 'stopped');
-  if (possible.length === 0) throw refuseReplica(writable, all);
+  if (!writable.some(({ state }) => state.mayLead || state.replication === 'stopped'))
+    throw refuseReplica(writable, all);
   throw usageError({
     code: 'GONG-E916',
     what: 'Gong cannot tell which server is the primary',
     why: `${describeServers(writable, all)}, and a write to a replica can stop its replication`,
-    fix: `add the primary to --endpoints, or state that the application writes to this server: --primary ${suggestPrimary(possible)}`,
+    fix: `add the primary to --endpoints if it is missing, or else name the server to which the application writes: --primary NODE`,
   });
 }
 
@@ -155,8 +155,10 @@ function refuseReplica(
   });
 }
 
+/** A guess could lead the user to a paused replica, so only the last server that may be a primary is named. */
 function suggestPrimary(servers: readonly ReportingServer[]): string {
-  return (servers.find(({ state }) => state.replication !== 'running') ?? servers[0])?.node ?? 'n1';
+  const [only, other] = servers.filter(({ state }) => state.replication !== 'running');
+  return only !== undefined && other === undefined && only.state.wroteLast ? only.node : 'NODE';
 }
 
 function replicatesFrom({ state }: ReportingServer, source: ReportingServer): boolean {
@@ -203,18 +205,21 @@ export function toTopology(
   const roles = [
     state(primaries, 'is the primary', isOneServer ? 'lead to the primary' : 'accept writes'),
     state(peers, 'is a node of a multi-primary cluster', 'are nodes of a multi-primary cluster'),
-    state(unknown, 'accepts writes', 'lead to one server, which accepts writes'),
+    state(
+      unknown,
+      'accepts writes, but its role is unknown',
+      'lead to one server, which accepts writes',
+    ),
     having('replica').map(
       (one) =>
         `${describeReplica(one, servers)}${one.state.readOnly === 'no' ? ' (writable, but Gong only reads it)' : ''}`,
     ),
   ];
-  const isOnlyUnknown = servers.every(({ role }) => role === 'unknown');
   return {
     servers,
     summary: [roles.flat().join('; '), ...(clauses.length > 0 ? [clauses.join('; ')] : [])],
     warnings: [
-      ...(isOnlyUnknown
+      ...(unknown.length > 0
         ? [
             `the login cannot see whether ${unknown[0]?.node} is a replica, and Gong writes to it; grant ${privilege}, or confirm the role with --primary ${unknown[0]?.node}`,
           ]

@@ -202,6 +202,18 @@ describe('the roles of running servers', () => {
     });
   });
 
+  test('a refusal suggests no server that may be a paused replica', async () => {
+    const paused = { ...HIDDEN, source: 2, isStopped: true };
+    await expect(deploy([paused, HIDDEN]).open()).rejects.toMatchObject({
+      fix: expect.stringMatching(/--primary NODE$/),
+    });
+  });
+
+  test('a server of unknown role has a warning beside a read-only one too', async () => {
+    const { warnings } = await deploy([{ ...HIDDEN, isReadOnly: true }, HIDDEN]).open();
+    expect(warnings).toEqual([expect.stringContaining('whether n2 is a replica')]);
+  });
+
   test('the summary names each source, also in a chain', async () => {
     const { summary } = await deploy([{}, { source: 1, isReadOnly: true }, { source: 2 }]).open();
     expect(summary).toEqual([
@@ -274,6 +286,14 @@ describe('behind a proxy', () => {
       await client.invoke(WRITE, timeoutNs);
     }
     expect(writes).toEqual(['INSERT on 2']);
+  });
+
+  test('that balances sessions, remove-keys finds the primary', async () => {
+    let sessions = 0;
+    const balancer = { route: () => 1 + (sessions++ % 2) };
+    const { removeKeys, writes } = deploy([{ source: 2 }, {}, balancer]);
+    await removeKeys([3]);
+    expect(writes).toEqual(['DELETE on 2']);
   });
 
   test('that sends single reads to a replica, the writes go through', async () => {

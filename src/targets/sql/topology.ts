@@ -1,5 +1,10 @@
 /** Reads the topology of running SQL servers, and keeps writes away from their replicas. */
-import type { Topology, TopologyAccess, TopologyRequest } from '../../contracts/topology.ts';
+import {
+  SEARCHES_FOR_PRIMARY_MAX,
+  type Topology,
+  type TopologyAccess,
+  type TopologyRequest,
+} from '../../contracts/topology.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { ProbeConnections } from '../endpoints/probe-connections.ts';
@@ -17,8 +22,6 @@ import {
 import { withServerSession } from './server-settings.ts';
 import type { QueryFunction } from './wire.ts';
 
-/** A load balancer may send the first sessions to its replicas. */
-const SEARCHES_FOR_PRIMARY_MAX = 8;
 /** While clients write, a separate session reads the state of their server this often. */
 const REFRESH_AFTER_MS = 100;
 /** A write waits for a new state if the last one is older than this. */
@@ -95,11 +98,14 @@ export class ReplicatedTopology implements TopologyAccess {
    * Adopts the servers that respond, and returns their roles. An earlier `primary` counts only if the
    * roles are otherwise unclear, because it may have been demoted since.
    */
-  async adoptReachable(request: TopologyRequest): Promise<readonly SqlServer[]> {
+  async adoptReachable(request: TopologyRequest, search = 1): Promise<readonly SqlServer[]> {
     const { endpoints, primary } = request;
     const results = await Promise.allSettled(endpoints.map((url) => this.#ask(url, request)));
     const reports = results.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
     const failed = results.find((one) => one.status === 'rejected');
+    const mayFindPrimary = failed === undefined && search < SEARCHES_FOR_PRIMARY_MAX;
+    if (mayFindPrimary && reports.every(({ state }) => state.replication === 'running'))
+      return this.adoptReachable(request, search + 1);
     const seen = this.#tryRoles(reports, undefined, primary === undefined && failed === undefined);
     const isClear = seen.some(({ role }) => role === 'primary' || role === 'peer');
     const isStated = primary !== undefined && !isClear;
