@@ -24,10 +24,13 @@ function plan(shards: number, flags: Partial<RunFlags> = {}, more: Partial<Topol
   return planRun({ ...DEFAULT_RUN_FLAGS, ...store, ...flags }, { topology });
 }
 
-test('discovered servers become nodes, also beyond 15, and the results record only the seed', async () => {
+test('discovered servers become nodes, also beyond 15, and the results record the seed apart from them', async () => {
   const { system, workloads } = await plan(9, LIMIT);
   expect(system.nodes).toBe(18);
-  expect(system.clusterKind.recordedSettings).toEqual({ endpoints: ['redis://127.0.0.1:1'] });
+  expect(system.clusterKind.recordedSettings).toEqual({
+    endpoints: ['redis://127.0.0.1:1'],
+    nodeAddresses: Array.from({ length: 18 }, (_, i) => `redis://127.0.0.1:${i + 1}`),
+  });
   expect(workloads[0].load.polling?.shards?.[8]).toMatchObject({
     primary: 'n9',
     nodes: ['n9', 'n18'],

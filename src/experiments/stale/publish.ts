@@ -148,7 +148,7 @@ export async function publishStaleness(
 }
 
 function describeStore(manifest: Manifest): NonNullable<StoredStaleReport['store']> {
-  const { endpoints } = manifest.config;
+  const endpoints = manifest.config['nodeAddresses'] ?? manifest.config['endpoints'];
   return {
     program: formatProgram({
       ...manifest,

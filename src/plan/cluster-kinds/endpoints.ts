@@ -17,7 +17,10 @@ export function createEndpointsKind(
     runsLocalPrograms: false,
     mayHaveKeys: true,
     nodeCount: urls.length,
-    recordedSettings: { endpoints: listed.map(addressOf) },
+    recordedSettings: {
+      endpoints: listed.map(addressOf),
+      ...(urls !== listed && { nodeAddresses: urls.map(addressOf) }),
+    },
     describe: (nodes) => `${nodes}, already running: ${listed.map(describeEndpoint).join(', ')}`,
     withDiscoveredNodes: (all) => createEndpointsKind(listed, all),
     launch: async () => endpointsCluster(urls),
