@@ -65,6 +65,8 @@ function deferCheck(verdict: LiveHistoryChecker['verdict']): LiveHistoryChecker 
 interface VerdictAnalysis {
   /** What a threshold on the convergence time limits. */
   readonly convergence?: EventualResult | undefined;
+  /** True if the violations are anomalies of isolation, which belong to no single key. */
+  readonly isOfIsolation?: true;
   classify(run: RunEvidence): readonly ViolationGroup[] | Promise<readonly ViolationGroup[]>;
   /** Names the versions that served the operations of each violation. */
   labelVersions(
@@ -77,6 +79,7 @@ export function analyzeVerdict(verdict: JudgeVerdict): VerdictAnalysis {
   const { transactions } = verdict;
   if (transactions !== undefined) {
     return {
+      isOfIsolation: true,
       classify: (run) => classifyTransactions(transactions, run),
       labelVersions: async (...args) => ({
         ...verdict,

@@ -10,13 +10,15 @@ import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { coversByKind, type Excuse, type ExpectedViolationContext } from '../anomalies/excuses.ts';
 import type { ViolationGroup } from '../anomalies/violation.ts';
+import { analyzeVerdict } from '../checks/index.ts';
 import { isLagPermission } from './extents.ts';
 
 export class KindRules {
   readonly #excuses: readonly Excuse[];
   readonly #withoutWrites: readonly Excuse[];
   readonly #withoutWeakenings: readonly Excuse[];
-  readonly #verdict: JudgeVerdict;
+  readonly #model: string;
+  readonly #isOfIsolation: boolean;
   readonly #context: ExpectedViolationContext;
 
   constructor(
@@ -40,7 +42,8 @@ export class KindRules {
       ...one,
       allows: one.allows?.filter((kind) => kind !== 'stale-read' || !isLagPermission(one)),
     }));
-    this.#verdict = context.verdict;
+    this.#model = context.verdict.model;
+    this.#isOfIsolation = analyzeVerdict(context.verdict).isOfIsolation === true;
     this.#context = context;
   }
 
@@ -55,17 +58,16 @@ export class KindRules {
   needsConfirmation(violation: ViolationGroup): boolean {
     if (!this.findCover(violation) || this.findCover(violation, this.#withoutWrites)) return false;
     const { kind, isUnattributed = false } = violation;
-    const { model, transactions } = this.#verdict;
     // One flawed increment shifts all later sums, and a repeated element spoils the order of a list.
-    if (model === 'counter') return true;
-    if (transactions !== undefined) return kind === 'stale-or-lost' || kind === 'duplicate';
+    if (this.#model === 'counter') return true;
+    if (this.#isOfIsolation) return kind === 'stale-or-lost' || kind === 'duplicate';
     return kind === 'stale-or-lost' && isUnattributed;
   }
 
   /** Whether the violation has an excuse that the weakened history does not reflect, and so may fail its check. */
   isExcusedOnlyByKind(violation: ViolationGroup): boolean {
     // The check of transactions names all its violations, to which the excuses then apply again.
-    if (this.#verdict.transactions !== undefined) return false;
+    if (this.#isOfIsolation) return false;
     if (this.findCover(violation, this.#withoutWeakenings)) return true;
     const isOfWrites = this.findCover(violation) && !this.findCover(violation, this.#withoutWrites);
     return isOfWrites === true && !this.needsConfirmation(violation);
@@ -77,7 +79,7 @@ export class KindRules {
    */
   resolveMissedWrites(weakened: readonly ViolationGroup[]): readonly ViolationGroup[] {
     const hasRollback = weakened.some(({ kind }) => kind === 'lost-write' || kind === 'dirty-read');
-    if (this.#verdict.transactions === undefined || hasRollback) return weakened;
+    if (!this.#isOfIsolation || hasRollback) return weakened;
     return weakened.map((one) =>
       one.kind === 'stale-or-lost' && this.needsConfirmation(one)
         ? { ...one, kind: 'stale-read' }
