@@ -66,7 +66,10 @@ export const laggingRegister: Model = {
 };
 
 function validateRead({ output, outcome }: Operation): string | undefined {
-  if (outcome === 'info' || output === null || Number.isSafeInteger(output)) return undefined;
+  // Text that is no number cannot be a mistake of types. It is a value that nobody wrote.
+  const isGarbage = typeof output === 'string' && Number.isNaN(Number(output));
+  if (outcome === 'info' || output === null || isGarbage || Number.isSafeInteger(output))
+    return undefined;
   return `read returned ${formatTruncatedValue(output)}, expected an integer or null`;
 }
 
