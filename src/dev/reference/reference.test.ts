@@ -4,6 +4,7 @@ import { DEFINITION_MEMBER_NAMES } from '../../targets/file/definition.ts';
 import { ROOT } from '../acceptance/gong.ts';
 import { loadCommandParsers } from '../acceptance/surface.ts';
 import { readSources } from '../syntax.ts';
+import { formatBlindSpotsPage } from './blind-spots.ts';
 import { formatCommandsPage } from './commands.ts';
 import { ENVIRONMENT_VARIABLES, findVariableNames, INTERNAL_VARIABLES } from './environment.ts';
 import { ERROR_TEXTS } from './error-texts.ts';
@@ -42,6 +43,10 @@ test('the reference tables are current (vitest -u writes them)', async () => {
 
 test('the tables of the Raft store are current (vitest -u writes them)', async () => {
   await expect(formatRaftTablesPage()).toMatchFileSnapshot(locatePage('raft-tables'));
+});
+
+test('the list of blind spots is current (vitest -u writes it)', async () => {
+  await expect(formatBlindSpotsPage()).toMatchFileSnapshot(locatePage('blind-spots'));
 });
 
 test('the reference of target files is current (vitest -u writes it)', async () => {

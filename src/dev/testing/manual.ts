@@ -25,7 +25,7 @@ export function listManualPages(root: string = REPO_ROOT): readonly string[] {
 }
 
 const GENERATED_PAGES = new Set(
-  ['commands', 'errors', 'raft-tables', 'tables', 'target-file'].map(
+  ['blind-spots', 'commands', 'errors', 'raft-tables', 'tables', 'target-file'].map(
     (name) => `docs/reference/${name}.md`,
   ),
 );

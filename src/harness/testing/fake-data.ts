@@ -67,9 +67,9 @@ const RACE_NS = MILLISECOND;
 /** The share of the operations that an occasional behaviour affects. */
 const AFFECTED_SHARE = 0.2;
 /** A client that has never returned a value correctly has a mistake of its own. */
-const CORRECT_VALUES_MIN = 5;
+const CORRECT_VALUES_MIN = 20;
 const INVENTED_NUMBER = 987_654_321;
-const READ_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get', 'watch', 'list']);
+const READ_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get', 'watch', 'list', 'echo']);
 
 export function isReadOnly({ f, value }: Invocation): boolean {
   if (f !== 'txn') return READ_FUNCTIONS.has(f);
@@ -82,7 +82,8 @@ interface Request {
   readonly invocation: Invocation;
   /** The time of the state that a stale read sees. */
   readonly staleNs: number;
-  readonly isAffected: boolean;
+  /** The occasional behaviours that affect the operation. The bug never coincides with a freedom. */
+  readonly due: readonly Behaviour[];
 }
 
 /** The data of a `FakeStore`, and the way in which it answers. */
@@ -107,9 +108,11 @@ export class FakeData {
   }
 
   async serve(session: Session, invocation: Invocation): Promise<Completion> {
-    const [{ lagNs, latencyNs }, random] = [this.#conduct, this.#random];
+    const [{ lagNs, latencyNs, freedoms, bug }, random] = [this.#conduct, this.#random];
     const staleNs = this.#clock.now() - random.integer(0, lagNs);
-    const request = { session, invocation, staleNs, isAffected: random.float() < AFFECTED_SHARE };
+    const turn = Math.floor(random.float() / AFFECTED_SHARE);
+    const due = [bug === undefined ? [] : [bug], freedoms][turn] ?? [];
+    const request = { session, invocation, staleNs, due };
     const [finish, finishTwin] = [this.#own.begin(request), this.#twin?.begin(request)];
     if (!isReadOnly(invocation)) {
       if (this.#own.has('snapshots')) await this.#clock.sleep(random.integer(0, latencyNs));
@@ -168,8 +171,12 @@ class DataCopy {
       crashes === this.#crashes ? this.#update(request, start) : { type: 'fail', error: 'aborted' };
   }
 
+  #isDue(behaviour: Behaviour, { due }: Request): boolean {
+    return this.has(behaviour) && due.includes(behaviour);
+  }
+
   #read(request: Request): Completion {
-    const { session, invocation, staleNs, isAffected } = request;
+    const { session, invocation, staleNs } = request;
     const { cells } = this.#objects;
     const floor = this.has('session-reads') ? session.position : Infinity;
     const last = Math.max(cells.findPositionAt(staleNs), this.has('stale-reads') ? 0 : floor);
@@ -178,8 +185,8 @@ class DataCopy {
       : cells.begin(() => last);
     const result = this.#objects.execute(session.model, invocation, draft);
     const { value } = result;
-    const isCorrupt = value !== null && ++this.#valuesRead > CORRECT_VALUES_MIN && isAffected;
-    return toCompletion(isCorrupt ? { value: this.#corrupt(invocation, value) } : result);
+    const mayBeCorrupt = value !== null && ++this.#valuesRead > CORRECT_VALUES_MIN;
+    return toCompletion(mayBeCorrupt ? { value: this.#corrupt(request, value) } : result);
   }
 
   /** Every second key shows an earlier state. A list that gets an append must be current. */
@@ -194,11 +201,11 @@ class DataCopy {
     );
   }
 
-  #corrupt({ f }: Invocation, value: Json): Json {
-    if (this.has('empty-values')) return '';
-    if (this.has('mistyped-values')) return '\0\0\0';
-    if (!this.has('invented-values')) return value;
-    if (f !== 'txn') return invent(value);
+  #corrupt(request: Request, value: Json): Json {
+    if (this.#isDue('empty-values', request)) return '';
+    if (this.#isDue('mistyped-values', request)) return '\0\0\0';
+    if (!this.#isDue('invented-values', request)) return value;
+    if (request.invocation.f !== 'txn') return invent(value);
     return microOpsOf(value).map(([kind, key, read]) => [kind, key, invent(read)]);
   }
 
@@ -214,7 +221,7 @@ class DataCopy {
   }
 
   #update(request: Request, start: number): Completion {
-    const { session, invocation, isAffected } = request;
+    const { session, invocation } = request;
     const { cells } = this.#objects;
     const isSnapshot = this.has('snapshots');
     const isRacy = this.has('racy-updates') && this.#hasLostRace(request, start);
@@ -226,7 +233,7 @@ class DataCopy {
     const { changes } = draft;
     if (isSnapshot && !isRacy && changes.keys().some((key) => cells.hasChangedAfter(key, start)))
       return { type: 'fail', error: 'write conflict' };
-    const shows = (one: Behaviour): boolean => isAffected && changes.size > 0 && this.has(one);
+    const shows = (one: Behaviour): boolean => changes.size > 0 && this.#isDue(one, request);
     // A dequeue that has no effect, or two, would be a duplicate or a loss of another kind.
     const isWrite = invocation.f !== 'dequeue';
     if (isWrite && shows('lost-writes')) return completion;

@@ -6,7 +6,7 @@ const IDLE_EVENT_LOOP_TURNS_MAX = 20_000;
 /** The milliseconds to wait for file I/O before the work counts as stuck. A busy disk is slow. */
 const FILE_IO_WAIT_MS_MAX = 60_000;
 
-/** The names by which Node lists pending file operations and callbacks of this event loop turn. */
+/** The names by which Node lists pending immediates and file operations. It does not list `readFile`. */
 const PENDING_WORK_PATTERN = /^(?:Immediate|FSReq|FileHandle|CloseReq)/;
 
 interface SleepingTask {
@@ -17,6 +17,7 @@ interface SleepingTask {
 /** A clock for tests. It stands still until all tasks wait, then jumps to the next wake-up time. */
 export class SimulatedClock implements Clock {
   #nowNs = 0;
+  #holds = 0;
   /** Ordered by wake-up time, and by arrival for equal times. */
   readonly #sleepers: SleepingTask[] = [];
 
@@ -50,13 +51,22 @@ export class SimulatedClock implements Clock {
     };
   }
 
+  /** @param work - must not sleep on this clock */
+  async standStillDuring(work: Promise<void>): Promise<void> {
+    this.#holds++;
+    await work.finally(() => this.#holds--);
+  }
+
   /**
    * Advances the clock until `work` settles.
    *
-   * @param isRepeatable - if true, the clock also stands still during the file operations and immediates
+   * @param isRepeatable - if true, the clock also stands still during the listed file operations and immediates
    *   of the whole thread, so that their speed cannot change a history. No other clock may be driven then
    */
-  async drive<T>(work: Promise<T>, { isRepeatable = false }: { isRepeatable?: boolean } = {}): Promise<T> {
+  async drive<T>(
+    work: Promise<T>,
+    { isRepeatable = false }: { isRepeatable?: boolean } = {},
+  ): Promise<T> {
     const state = { isDone: false };
     const end = (): void => {
       state.isDone = true;
@@ -65,7 +75,7 @@ export class SimulatedClock implements Clock {
     for (let idle = 0; idle < IDLE_EVENT_LOOP_TURNS_MAX + FILE_IO_WAIT_MS_MAX; idle++) {
       await (idle < IDLE_EVENT_LOOP_TURNS_MAX ? immediate() : timeout(1));
       if (state.isDone) return work;
-      if (isRepeatable && hasPendingWork()) continue;
+      if (this.#holds > 0 || (isRepeatable && hasPendingWork())) continue;
       const next = this.#sleepers.shift();
       if (next === undefined) continue;
       idle = 0;

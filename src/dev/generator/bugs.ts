@@ -1,0 +1,58 @@
+import type { Workload } from '../../contracts/workload.ts';
+import type { Behaviour } from '../../harness/testing/fake-data.ts';
+
+export interface StoreBug {
+  readonly name: Behaviour;
+  /** Whether the workload has operations that the bug affects. */
+  readonly concerns: (workload: Workload) => boolean;
+  /** True if the bug acts at every opportunity, so that a run must provide one. */
+  readonly isConstant?: true;
+  readonly needsKills?: true;
+}
+
+const uses =
+  (...names: readonly string[]) =>
+  ({ functions }: Workload): boolean =>
+    names.some((f) => functions.includes(f));
+
+const reads = uses('read', 'get', 'watch', 'txn');
+const readsOneValue = ({ model }: Workload): boolean => /^(?:.*register|kv|counter)$/.test(model);
+const keepsState = ({ model }: Workload): boolean => model !== 'echo';
+
+export const STORE_BUGS: readonly StoreBug[] = [
+  // Every transaction of write-skew writes.
+  { name: 'stale-reads', concerns: (one) => reads(one) && one.name !== 'write-skew' },
+  { name: 'lost-writes', concerns: keepsState },
+  { name: 'failed-writes', concerns: keepsState },
+  {
+    name: 'repeated-writes',
+    concerns: (one) => uses('append', 'incr', 'enqueue')(one) || one.model === 'list-append',
+  },
+  { name: 'invented-values', concerns: reads },
+  { name: 'empty-values', concerns: readsOneValue },
+  { name: 'mistyped-values', concerns: readsOneValue },
+  { name: 'erases-everything', concerns: keepsState, isConstant: true, needsKills: true },
+  {
+    name: 'racy-updates',
+    concerns: uses(
+      'cas',
+      'incr',
+      'append',
+      'add',
+      'broadcast',
+      'enqueue',
+      'acquire',
+      'txn',
+      'generate',
+    ),
+    isConstant: true,
+  },
+  { name: 'create-overwrites', concerns: uses('cas'), isConstant: true },
+  // The transactions of the other workloads change only one key.
+  {
+    name: 'torn-transactions',
+    concerns: (one) => uses('txn')(one) && !/long-fork|write-skew/.test(one.name),
+  },
+  // Elsewhere, most histories of snapshots are also serializable.
+  { name: 'snapshots', concerns: ({ name }) => name === 'write-skew' },
+];

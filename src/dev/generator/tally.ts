@@ -1,0 +1,40 @@
+import { findOpenFault, type OpenFault } from './open-faults.ts';
+import { isWrong, type Judgement } from './oracle.ts';
+import { describeResult, type JudgedSetup } from './trials.ts';
+
+/** Without this limit, Gong could satisfy the oracle by refusing to decide. */
+export const UNDECIDED_SHARE_MAX = 0.1;
+
+export class Tally {
+  /** Describes each wrong result that is no open fault. */
+  readonly unexpected: string[] = [];
+  readonly openFaults: Set<OpenFault> = new Set();
+  readonly #counts = new Map<Judgement, number>();
+  #correctStores = 0;
+  #undecided = 0;
+
+  /** Returns whether the result is wrong. */
+  add(result: JudgedSetup): boolean {
+    const { judgement, setup } = result;
+    this.#counts.set(judgement, (this.#counts.get(judgement) ?? 0) + 1);
+    if (setup.bug === undefined) {
+      this.#correctStores++;
+      if (judgement === 'undecided' || judgement === 'refused') this.#undecided++;
+    }
+    if (!isWrong(judgement)) return false;
+    const known = findOpenFault(result);
+    if (known === undefined) this.unexpected.push(describeResult(result));
+    else this.openFaults.add(known);
+    return true;
+  }
+
+  /** The share of the setups with a correct store that Gong refused, or that proved nothing. */
+  get undecidedShare(): number {
+    return this.#undecided / Math.max(1, this.#correctStores);
+  }
+
+  describe(): string {
+    const counts = [...this.#counts].map(([judgement, count]) => `${count} ${judgement}`);
+    return `${counts.join(', ')}; ${this.#undecided} of ${this.#correctStores} correct stores got no decision`;
+  }
+}

@@ -1,0 +1,149 @@
+import { isDeepStrictEqual } from 'node:util';
+import { needsOf } from '../../analysis/checks/table.ts';
+import type { Completion, Invocation } from '../../contracts/client.ts';
+import type { ConsistencyPromise, TargetDefinition } from '../../contracts/target.ts';
+import { isReadOnly } from '../../harness/testing/fake-data.ts';
+import {
+  FAKE_ELECTION_NS,
+  type FakeStore,
+  nodeIdFromUrl,
+} from '../../harness/testing/fake-store.ts';
+import { defined } from '../../lib/assert.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
+import type { GivenOptions } from '../../lib/options/values.ts';
+import { describeForClients } from '../../targets/renamed-functions.ts';
+import type { Setup } from './setups.ts';
+
+export const TARGET_NAME = 'generated';
+const WEAK_READ_MODE = 'weak';
+const NOTE = 'the store documents this';
+
+export function countNodes({ topology }: Setup): number {
+  return topology === 'single' ? 1 : 3;
+}
+
+function describeTarget(setup: Setup) {
+  const { workload, topology, declaration } = setup;
+  const { functions, model } = describeForClients(workload);
+  const always = { models: [model], leases: { toleranceNs: 100 * MILLISECOND } };
+  const strict = { ...always, consistency: 'linearizable' } as const;
+  const promise = { ...always, ...statePromise(setup) };
+  const byMode: Readonly<Record<string, ConsistencyPromise>> =
+    declaration === 'read-mode' ? { strict, [WEAK_READ_MODE]: promise } : { default: promise };
+  const members = {
+    name: TARGET_NAME,
+    functions,
+    nodes: countNodes(setup),
+    readModes: Object.keys(byMode),
+    hasLeader: topology === 'consensus',
+  };
+  return { members, byMode };
+}
+
+/** The file serves only for planning, so nothing calls its functions `launch`, `probe` and `connect`. */
+export function formatTargetFile(setup: Setup): string {
+  const { members, byMode } = describeTarget(setup);
+  return `export const target = {
+    ...${JSON.stringify(members)},
+    promises: ({ readMode }) => (${JSON.stringify(byMode)})[readMode],
+    electionTimeoutNsMax: () => ${FAKE_ELECTION_NS},
+    launch() {}, probe() {}, connect() {},
+  };`;
+}
+
+/** Returns what a user would write into the target file of the store. */
+export function defineTarget(setup: Setup, store: FakeStore): TargetDefinition {
+  const [{ topology, isTerse }, { members, byMode }] = [setup, describeTarget(setup)];
+  const [primary] = store.nodes;
+  return {
+    ...members,
+    promises: ({ readMode }) => defined(byMode[readMode], 'unknown read mode'),
+    electionTimeoutNsMax: () => FAKE_ELECTION_NS,
+    async probe(url) {
+      const node = nodeIdFromUrl(url);
+      const status = store.status(node);
+      if (status === undefined || topology === 'consensus') return status;
+      if (topology !== 'replicas') return {};
+      return node === primary ? { role: 'leader' } : { role: 'follower', isReadOnly: true };
+    },
+    connect(url, options) {
+      const node = nodeIdFromUrl(url);
+      const client = store.client(node, options.model);
+      return {
+        async invoke(invocation, deadlineNs) {
+          const completion = await (topology === 'replicas' &&
+          node !== primary &&
+          !isReadOnly(invocation)
+            ? store.refuse('read-only')
+            : client.invoke(invocation, deadlineNs));
+          return toAnswer(invocation, completion, isTerse);
+        },
+        close: async () => client[Symbol.asyncDispose](),
+      };
+    },
+  };
+}
+
+function toAnswer({ f, value: sent }: Invocation, completion: Completion, isTerse: boolean) {
+  if (completion.type !== 'ok') return { type: completion.type, error: completion.error };
+  const { type, value, applied } = completion;
+  const isEcho =
+    sent !== null &&
+    isDeepStrictEqual(value, sent) &&
+    !['txn', 'incr', 'send', 'acquire'].includes(f);
+  const hasDefault = isEcho || applied === false;
+  return {
+    type,
+    ...(applied !== undefined && { applied }),
+    ...(!(isTerse && hasDefault) && { value }),
+  };
+}
+
+/** `--isolation` applies only to the workloads that have levels. */
+function lowersIsolation({ declaration, workload }: Setup): boolean {
+  return declaration === 'flags' && needsOf(workload).hasLevels === true;
+}
+
+function statePromise(setup: Setup): ConsistencyPromise {
+  const { promise, declaration } = setup;
+  const level = promise.isolation !== undefined &&
+    !lowersIsolation(setup) && { isolation: promise.isolation };
+  const all =
+    declaration === 'flags' ? [] : promise.weaknesses.map((one) => ({ ...one, note: NOTE }));
+  const [first, ...others] = all;
+  return first === undefined || declaration === 'weaknesses'
+    ? { consistency: 'linearizable', weaknesses: all, ...level }
+    : { consistency: 'weaker', ...first, weaknesses: others, ...level };
+}
+
+/**
+ * Returns the options that make Gong honour the promise.
+ *
+ * @param saveExpectations - writes the file of `--expect`, and returns its path
+ */
+export function declarePromise(
+  setup: Setup,
+  saveExpectations: (entries: unknown) => string,
+): GivenOptions {
+  const { promise, declaration } = setup;
+  const { isolation, weaknesses } = promise;
+  if (declaration !== 'flags')
+    return {
+      allowDocumented: true,
+      ...(declaration === 'read-mode' && { readMode: WEAK_READ_MODE }),
+    };
+  const entries = weaknesses.map(({ allows, ...limits }) => ({
+    target: TARGET_NAME,
+    workload: '*',
+    check: 'linearizable',
+    kinds: allows,
+    ...limits,
+    reason: NOTE,
+    expires: '2999-12-31',
+  }));
+  return {
+    ...(entries.length > 0 && { expect: saveExpectations(entries) }),
+    ...(isolation !== undefined &&
+      (lowersIsolation(setup) ? { isolation } : { allowDocumented: true })),
+  };
+}
