@@ -121,4 +121,13 @@ export const BLIND_SPOTS: readonly BlindSpot[] = [
       setup.workload.functions.includes('delete') &&
       setup.conduct.freedoms.includes('failed-writes'),
   },
+  {
+    bug: 'An increment that failed takes effect.',
+    runs: 'The workload `counter`, if `duplicate` is declared.',
+    explanation: 'A repeated increment of the same amount gives the same sum.',
+    covers: (setup) =>
+      hasBug(setup, 'failed-writes') &&
+      setup.workload.model === 'counter' &&
+      setup.conduct.freedoms.includes('repeated-writes'),
+  },
 ];

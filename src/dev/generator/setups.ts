@@ -48,6 +48,8 @@ const WORKLOADS = [...namedWorkloads.values()].filter(
 
 const MICROSECOND = 1_000;
 const LATENCIES_NS = [5 * MICROSECOND, 200 * MICROSECOND, 3 * MILLISECOND, 30 * MILLISECOND];
+/** On a slower store, the clients fall behind the rate, and no longer start in pairs. */
+const RACE_LATENCY_NS_MAX = 3 * MILLISECOND;
 /** A closed loop on a faster store would cost too many operations. */
 const CLOSED_LOOP_LATENCY_NS = 30 * MILLISECOND;
 
@@ -146,9 +148,8 @@ export function drawSetup(combination: Combination, seed: string): Setup {
   const nemesis = needsKills
     ? random.pick(['kill', 'kill', `kill,${random.pick(others)}`])
     : random.pick(['kill', ...others]);
-  const latencyNs = random.pick(LATENCIES_NS);
-  const isClosedLoop =
-    !hasFaults && latencyNs === CLOSED_LOOP_LATENCY_NS && random.float() < 0.5 && !isRace;
+  const latencyNs = Math.min(random.pick(LATENCIES_NS), isRace ? RACE_LATENCY_NS_MAX : Infinity);
+  const isClosedLoop = !hasFaults && latencyNs === CLOSED_LOOP_LATENCY_NS && random.float() < 0.5;
   return {
     ...combination,
     seed,
