@@ -49,7 +49,8 @@ function makeEventualWorkload(
 
 function makeSetWorkload(named: Omit<Description, 'finds'>, f: string): Workload {
   const finds = 'an element that a node never receives, an invented or repeated element';
-  const spec = { ...named, finds, model: 'set', check: 'eventual-set' } as const;
+  // Concurrent adds expose a read-modify-write of the whole set.
+  const spec = { ...named, finds, model: 'set', check: 'eventual-set', burstSize: 2 } as const;
   return makeEventualWorkload(spec, f, (value) => ({
     value,
     readShare: 0.5 * Math.min(1, FULLY_READ_ELEMENTS_MAX / value) ** 2,

@@ -10,10 +10,6 @@ export interface OpenFault {
 /** This list may only shrink: the enumeration fails if an entry no longer occurs. */
 export const OPEN_FAULTS: readonly OpenFault[] = [
   {
-    what: 'With `--rate`, the adds of `g-set` and `broadcast` never overlap on a fast store, so a race between adds passes.',
-    pattern: /\/(?:g-set|broadcast)\/racy-updates no-chance$/,
-  },
-  {
     what: '`g-counter` and `pn-counter` check only the final reads, so an earlier read of an impossible sum passes.',
     pattern: /\/(?:g|pn)-counter\/invented-values false-pass$/,
   },
