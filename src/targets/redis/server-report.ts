@@ -63,7 +63,7 @@ export async function askServer(server: Server, url: string): Promise<ServerRepo
       : /^(?:CROSSSLOT|MOVED|CLUSTERDOWN) /.test(
           refusalOf(await ask('EXISTS', 'gong-a', 'gong-b')),
         );
-  if (isCluster) return await readClusterReport(url, ask);
+  if (isCluster) return readClusterReport(url, ask);
   const replication = await readReplication(ask, info, refusalOf(text));
   const subscribers = parseFields(await ask('PUBSUB', 'NUMSUB', SENTINEL_HELLO_CHANNEL));
   const isKnown = replication.role !== 'unknown';
