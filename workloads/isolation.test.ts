@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { makeRandom } from '../src/lib/prng.ts';
 import { workloads } from './index.ts';
+import { rwTransactions } from './isolation.ts';
 import { microOpsOf } from './transactions.ts';
 
 const ALL = [...workloads.values()].filter(({ check }) => check === 'dependencies');
@@ -26,3 +27,24 @@ test.each(ALL)(
     );
   },
 );
+
+test('in nearly every race of rw-transactions, each reads a key that the other writes', () => {
+  const options = { keyOps: 1e6, concurrency: 2, values: undefined, settings: { keyWrites: 1e4 } };
+  const generator = rwTransactions.generator(options, makeRandom('races'));
+  const draw = (isSecond: boolean) => {
+    const next = generator.next({
+      process: 0,
+      client: 0,
+      nowNs: 0,
+      pair: { isRace: true, isSecond },
+    });
+    return next.type === 'invoke' ? microOpsOf(next.invocation.value) : [];
+  };
+  const keys = (parts: ReturnType<typeof draw>, kind: string) =>
+    new Set(parts.filter((part) => part[0] === kind).map((part) => part[1]));
+  const races = Array.from({ length: 100 }, () => [draw(false), draw(true)] as const).filter(
+    ([a, b]) =>
+      !keys(a, 'r').isDisjointFrom(keys(b, 'w')) && !keys(b, 'r').isDisjointFrom(keys(a, 'w')),
+  );
+  expect(races.length).toBeGreaterThan(70);
+});

@@ -113,13 +113,27 @@ function drawForRole(
   if (pair === undefined) return draw();
   const conflicts = ({ type, slot }: KeyAccess): boolean =>
     previous.some((one) => one.slot === slot && (one.type === 'write' || type === 'write'));
+  let suitable: readonly KeyAccess[] | undefined;
   for (let i = 0; i < PAIR_DRAWS_MAX; i++) {
     const accesses = draw();
     if (pair.isRace && accesses.every(({ type }) => type === 'read')) continue;
-    if (!pair.isSecond || accesses.some(conflicts)) return accesses;
+    if (pair.isSecond && !accesses.some(conflicts)) continue;
+    if (!pair.isRace || canLoseUpdate(accesses, pair.isSecond ? previous : accesses))
+      return accesses;
+    suitable ??= accesses;
   }
   // With many keys, a conflict is too rare to be drawn.
-  return pair.isSecond ? previous : draw();
+  return suitable ?? (pair.isSecond ? previous : draw());
+}
+
+/** Whether each reads a key that the other writes. Blind overwrites fit any order, and so hide a race. */
+function canLoseUpdate(one: readonly KeyAccess[], other: readonly KeyAccess[]): boolean {
+  const readsFrom = (reader: readonly KeyAccess[], writer: readonly KeyAccess[]): boolean =>
+    writer.some(
+      ({ type, slot }) =>
+        type === 'write' && reader.find((access) => access.slot === slot)?.type === 'read',
+    );
+  return readsFrom(one, other) && readsFrom(other, one);
 }
 
 function effectOfMicroOp([kind, key, value]: MicroOp): ReadOrWriteEffect {

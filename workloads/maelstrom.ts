@@ -85,6 +85,19 @@ function adaptTransactions(workload: Workload, name: string): Workload {
     name,
     settings: [...settings, FINAL_LENGTH_SETTING],
     burstSize: BURST.length,
+    generator(options, random) {
+      const generator = workload.generator(options, random);
+      let count = 0;
+      return {
+        ...generator,
+        next(request) {
+          // A burst replaces the pairs of other workloads, so it starts with their race.
+          const place = count++ % BURST.length;
+          const pair = { isRace: true, isSecond: place === 1 };
+          return generator.next(place < 2 ? { ...request, pair } : request);
+        },
+      };
+    },
   };
 }
 

@@ -122,12 +122,12 @@ export const BLIND_SPOTS: readonly BlindSpot[] = [
       setup.conduct.freedoms.includes('failed-writes'),
   },
   {
-    bug: 'An increment that failed takes effect.',
-    runs: 'The workload `counter`, if `duplicate` is declared.',
-    explanation: 'A repeated increment of the same amount gives the same sum.',
+    bug: 'A request that failed takes effect.',
+    runs: 'The workloads `counter` and `lock`, if `duplicate` is declared.',
+    explanation: 'The repetition of an equal request has the same effect.',
     covers: (setup) =>
       hasBug(setup, 'failed-writes') &&
-      setup.workload.model === 'counter' &&
+      ['counter', 'lock'].includes(setup.workload.name) &&
       setup.conduct.freedoms.includes('repeated-writes'),
   },
 ];
