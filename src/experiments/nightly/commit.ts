@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { promisify } from 'node:util';
 
 /** Git may take seconds on a busy machine, but a hung git must not block the nightly run. */
@@ -10,10 +11,22 @@ export interface Commit {
   readonly id: string;
   /** Whether tracked files differed from the commit; null if that is unknown. */
   readonly hasChanges: boolean | null;
+  /** A hash of those differences. Older logs lack it and the next two fields. */
+  readonly changes?: string | undefined;
+  readonly branch?: string | undefined;
+  /** The committer's date, in seconds since 1970. */
+  readonly committedS?: number | undefined;
+}
+
+/** Whether two results tested the same tracked files. Changes without a hash cannot be compared. */
+export function isSameCode(one: Commit, other: Commit): boolean {
+  if (one.id !== other.id) return false;
+  if (one.hasChanges !== true && other.hasChanges !== true) return true;
+  return one.changes !== undefined && one.changes === other.changes;
 }
 
 /** Returns the output of a command that only reads, or undefined if it fails. */
-async function queryGit(
+export async function queryGit(
   directory: string,
   ...args: readonly string[]
 ): Promise<string | undefined> {
@@ -36,12 +49,28 @@ export async function readCommit(
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<Commit | undefined> {
   const id = await queryGit(directory, 'rev-parse', '--verify', 'HEAD');
+  const namedBranch = env['GITHUB_REF_NAME'] ?? env['CI_COMMIT_REF_NAME'];
   if (!isCommitId(id)) {
     const named = [env['GITHUB_SHA'], env['CI_COMMIT_SHA']].find(isCommitId);
-    return named === undefined ? undefined : { id: named, hasChanges: null };
+    return named === undefined ? undefined : { id: named, hasChanges: null, branch: namedBranch };
   }
-  const status = await queryGit(directory, 'status', '--porcelain', '--untracked-files=no');
-  return { id, hasChanges: status === undefined ? null : status !== '' };
+  const diff = await queryGit(directory, 'diff-index', '--binary', '--submodule=diff', 'HEAD');
+  const branch = await queryGit(directory, 'symbolic-ref', '--quiet', '--short', 'HEAD');
+  const date = await queryGit(
+    directory,
+    'show',
+    '--no-patch',
+    '--no-show-signature',
+    '--format=%ct',
+    id,
+  );
+  return {
+    id,
+    hasChanges: diff === undefined ? null : diff !== '',
+    ...(diff && { changes: createHash('sha256').update(diff).digest('hex').slice(0, 12) }),
+    branch: branch ?? namedBranch,
+    committedS: Number(date) || undefined,
+  };
 }
 
 /** Returns undefined if the checkout is shallow or lacks one of the commits. */

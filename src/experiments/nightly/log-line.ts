@@ -216,7 +216,13 @@ const RUN_DETAILS_SCHEMA = z.object({
   }),
   replayed: TEXT,
   scope: TEXT,
-  commit: z.object({ id: TEXT, hasChanges: z.boolean().nullish() }),
+  commit: z.object({
+    id: TEXT,
+    hasChanges: z.boolean().nullish(),
+    changes: TEXT.optional(),
+    branch: TEXT.optional(),
+    committedS: z.number().optional(),
+  }),
 });
 
 const RUN_SCHEMA = RUN_DETAILS_SCHEMA.partial().extend({
