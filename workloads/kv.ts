@@ -59,9 +59,11 @@ export const kv: Workload = {
     version === 0 ? { f: 'put', key, value: 'p0 ' } : { f: 'delete', key, value: null },
   generator(options, random) {
     const appendedShare = settingValue(options, APPEND_KEY_SHARE_SETTING);
+    let keys = 0;
     return makeIndependentKeyGenerator(options, random, {
       source: (key) => {
-        const isAppended = random.float() < appendedShare;
+        // A short run uses few keys, and would otherwise have appends only by luck.
+        const isAppended = keys++ === 0 || random.float() < appendedShare;
         const all = keyOperationSource(key, isAppended, options, random);
         if (!isAppended) return all;
         return limitOperations(

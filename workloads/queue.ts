@@ -1,5 +1,11 @@
 import type { Invocation } from '../src/contracts/client.ts';
-import type { OperationSource, Workload, WorkloadSetting } from '../src/contracts/workload.ts';
+import type {
+  Generator,
+  OperationSource,
+  Workload,
+  WorkloadSetting,
+} from '../src/contracts/workload.ts';
+import { invokeInstruction } from './generator/base.ts';
 import { mixByWeight } from './generator/mix.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, LARGE_SHARE_SETTING, makeIndependentKeyGenerator } from './keys.ts';
@@ -9,6 +15,8 @@ import { settingValue } from './settings.ts';
 const FINAL_DRAIN_QUEUE_COUNT = 8;
 /** The most final dequeues per queue and node. */
 const FINAL_DEQUEUES_MAX = 40;
+/** The queue that only the final reads drain. No run uses this many other queues. */
+const BACKLOG_KEY = 'k999999999';
 
 const ENQUEUE_SHARE_SETTING: WorkloadSetting = {
   name: 'enqueueShare',
@@ -40,7 +48,7 @@ export const queue: Workload = {
   generator(options, random) {
     const enqueueShare = settingValue(options, ENQUEUE_SHARE_SETTING);
     const lengths = new Map<string, { most: number }>();
-    return makeIndependentKeyGenerator(options, random, {
+    const generator = makeIndependentKeyGenerator(options, random, {
       source: (key) => {
         const queueLength = { most: 0 };
         lengths.set(key, queueLength);
@@ -54,8 +62,28 @@ export const queue: Workload = {
       finalKeys: FINAL_DRAIN_QUEUE_COUNT,
       finished: (key) => lengths.delete(key),
     });
+    return addBacklog(generator);
   },
 };
+
+/**
+ * Leaves a few elements of every age in one queue. The other queues are often empty, so a crash that
+ * erases everything might hit only elements within the window of a declared loss.
+ */
+function addBacklog(generator: Generator): Generator {
+  let [draws, length] = [0, 0];
+  return {
+    ...generator,
+    next(request) {
+      if (++draws < 2 ** (length + 1) || request.pair !== undefined) return generator.next(request);
+      return invokeInstruction({ f: 'enqueue', key: BACKLOG_KEY, value: length++ });
+    },
+    finalReads: () => [
+      ...generator.finalReads(),
+      ...Array.from({ length: length && length + 1 }, () => dequeueInvocation(BACKLOG_KEY)),
+    ],
+  };
+}
 
 /** @param queueLength - the upper bound on the queue's length, which this source updates */
 function queueOperationSource(

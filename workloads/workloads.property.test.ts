@@ -122,7 +122,9 @@ test('the final dequeues drain every possible element of a queue, plus one more'
         }, 0);
         expect(dequeues).toHaveLength(Math.min(most, 40) + 1);
       }
-      expect(finalDequeues.size).toBe(8);
+      expect(finalDequeues.size).toBe(9);
+      const backlog = drawn.filter(({ invocation }) => invocation.key === 'k999999999');
+      expect(backlog.map(({ invocation }) => invocation.f)).toEqual(Array(7).fill('enqueue'));
     }),
     { numRuns: 20 },
   );

@@ -1,5 +1,5 @@
 import { type Observation, VISIBLE_DIFFERENCES_MIN } from './observation.ts';
-import type { Setup } from './setups.ts';
+import { type Setup, SLOW_LATENCY_NS } from './setups.ts';
 
 /** A bug that a run may pass, because a correct store could produce the same history. */
 export interface BlindSpot {
@@ -114,11 +114,13 @@ export const BLIND_SPOTS: readonly BlindSpot[] = [
   },
   {
     bug: 'A write is lost.',
-    runs: 'Workloads with deletes, if `failed-write-visible` is declared.',
-    explanation: 'A failed delete may have removed the value.',
+    runs: 'Workloads with deletes, or registers of a slow store, if `failed-write-visible` is declared.',
+    explanation: 'A failed or concurrent write may have replaced the value.',
     covers: (setup) =>
       hasBug(setup, 'lost-writes') &&
-      setup.workload.functions.includes('delete') &&
+      (setup.workload.functions.includes('delete') ||
+        (setup.workload.model.endsWith('register') &&
+          setup.conduct.latencyNs >= SLOW_LATENCY_NS)) &&
       setup.conduct.freedoms.includes('failed-writes'),
   },
   {

@@ -24,6 +24,8 @@ const FAILURE_EXITS: ReadonlySet<ExitCode> = new Set([
 ]);
 /** The words with which a run that passes admits that no write had to survive a crash. */
 const NO_DURABILITY_ADMISSION = 'tested no durability';
+/** A few hundred operations may draw a rare function less often than its sanity check requires. */
+const RARE_FUNCTION_PATTERN = /expected at least \d+ successful \w+ operations, saw [1-9]/;
 
 export function isWrong(judgement: Judgement): boolean {
   return WRONG_RESULTS.some((one) => one === judgement);
@@ -39,7 +41,8 @@ export function judge(setup: Setup, observation: Observation): Judgement {
   if (exit === undefined) return 'refused';
   const isUndisturbed =
     bug === undefined && setup.command === 'run' && setup.options.nemesis === undefined;
-  if (isUndisturbed && exit === EXIT.provedNothing) return 'no-decision';
+  if (isUndisturbed && exit === EXIT.provedNothing && !RARE_FUNCTION_PATTERN.test(text))
+    return 'no-decision';
   if (INCONCLUSIVE_EXITS.has(exit)) return bug === undefined ? 'undecided' : 'right';
   if (FAILURE_EXITS.has(exit))
     return bug !== undefined && differences > 0 ? 'right' : 'false-alarm';

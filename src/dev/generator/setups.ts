@@ -51,7 +51,7 @@ const LATENCIES_NS = [5 * MICROSECOND, 200 * MICROSECOND, 3 * MILLISECOND, 30 * 
 /** On a slower store, the clients fall behind the rate, and no longer start in pairs. */
 const RACE_LATENCY_NS_MAX = 3 * MILLISECOND;
 /** A closed loop on a faster store would cost too many operations. */
-const CLOSED_LOOP_LATENCY_NS = 30 * MILLISECOND;
+export const SLOW_LATENCY_NS: number = 30 * MILLISECOND;
 
 /**
  * `run` gets every workload and bug. The other commands share its analysis, so they get one workload
@@ -149,7 +149,7 @@ export function drawSetup(combination: Combination, seed: string): Setup {
     ? random.pick(['kill', 'kill', `kill,${random.pick(others)}`])
     : random.pick(['kill', ...others]);
   const latencyNs = Math.min(random.pick(LATENCIES_NS), isRace ? RACE_LATENCY_NS_MAX : Infinity);
-  const isClosedLoop = !hasFaults && latencyNs === CLOSED_LOOP_LATENCY_NS && random.float() < 0.5;
+  const isClosedLoop = !hasFaults && latencyNs === SLOW_LATENCY_NS && random.float() < 0.5;
   return {
     ...combination,
     seed,
