@@ -5,6 +5,8 @@ import type { Clock } from '../../contracts/clock.ts';
 const IDLE_EVENT_LOOP_TURNS_MAX = 20_000;
 /** The milliseconds to wait for file I/O before the work counts as stuck. A busy disk is slow. */
 const FILE_IO_WAIT_MS_MAX = 60_000;
+/** After this many turns, the wait for pending work no longer occupies a core. */
+const BUSY_TURNS_MAX = 30;
 
 /** The names by which Node lists pending immediates and file operations. It does not list `readFile`. */
 const PENDING_WORK_PATTERN = /^(?:Immediate|FSReq|FileHandle|CloseReq)/;
@@ -72,8 +74,9 @@ export class SimulatedClock implements Clock {
       state.isDone = true;
     };
     work.then(end, end);
-    for (let idle = 0; idle < IDLE_EVENT_LOOP_TURNS_MAX + FILE_IO_WAIT_MS_MAX; idle++) {
-      await (idle < IDLE_EVENT_LOOP_TURNS_MAX ? immediate() : timeout(1));
+    const turnsMax = isRepeatable ? BUSY_TURNS_MAX : IDLE_EVENT_LOOP_TURNS_MAX;
+    for (let idle = 0; idle < turnsMax + FILE_IO_WAIT_MS_MAX; idle++) {
+      await (idle < turnsMax ? immediate() : timeout(1));
       if (state.isDone) return work;
       if (this.#holds > 0 || (isRepeatable && hasPendingWork())) continue;
       const next = this.#sleepers.shift();
