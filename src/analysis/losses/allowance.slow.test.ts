@@ -90,6 +90,11 @@ const CASES: readonly [kinds: readonly AnomalyKind[], rows: readonly Row[]][] = 
         '1 write 1; 2 write 2!; 3 cas [1,3]?; 4 write 4!; 5 cas [4,5]; 6 read null 5',
         '7 write 6; 8 read null 5',
       ],
+      [
+        'cas-register',
+        '1 write 1; 2 write 2!; 3 read null 1; 4 read null 1; 5 cas [1,3]?; 6 write 4',
+        '7 cas [4,5]?; 8 read null 4',
+      ],
       ['kv', '1 put "a"; 2 delete!; 3 append "b"; 4 get null "b"', '5 put "c"; 6 get null "b"'],
       [
         'counter',

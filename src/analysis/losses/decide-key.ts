@@ -3,10 +3,11 @@ import { MARK_FUNCTION, withDeadlines, withRollbacks } from '../../../checker/in
 import {
   findWitness,
   isRead,
+  makeIndeterminate,
   renumberEventPositions,
   type SearchLimits,
 } from '../anomalies/relaxation.ts';
-import type { WeakenedKey } from './weakened-key.ts';
+import { findValueExtractor, type WeakenedKey } from './weakened-key.ts';
 import { listWeakenedSteps, mayLag, type WeakenedStep } from './weakened-steps.ts';
 import {
   type AllowedFlaws,
@@ -52,9 +53,24 @@ export async function decideWeakenedKey(
   // The recorded results guide the search, which is much faster if it needs no window.
   const whole = { ...key, operations: key.recorded, deadlinesNs: new Map() };
   if (needsSteps && hasWindows && (await searchWithDeadlines(whole, search))) return { needsLag };
-  const isValid = await searchWithDeadlines(key, search);
+  const isInTime = await searchWithDeadlines(key, search);
+  const isValid = isInTime === false ? await isExplainedByLateEffects(key, search) : isInTime;
   if (isValid === undefined) return undefined;
   return isValid ? { needsLag } : { isLate: true, isRefuted: witness === false && hasWindows };
+}
+
+/**
+ * A failed write may take effect after its response, and show only in a comparison. Without deadlines,
+ * the fast engines can decide that.
+ */
+async function isExplainedByLateEffects(
+  key: WeakenedKey,
+  { model, limits, searchNs }: KeySearch,
+): Promise<boolean | undefined> {
+  if (key.failed.length === 0 || key.deadlinesNs.size > 0 || !findValueExtractor(model))
+    return false;
+  const operations = [...key.operations, ...key.failed.map(makeIndeterminate)];
+  return (await findWitness(renumberEventPositions(operations), model, limits, searchNs)) && true;
 }
 
 function isCollection({ structure }: Model): boolean {
