@@ -396,8 +396,9 @@ export class LostWriteProber {
       for (const { completion } of reads) {
         if (completion.type === 'ok') missing.values.add(JSON.stringify(completion.value));
       }
-      if (known !== undefined && missing.values.size > valuesBefore) this.#advancedNs = clock.now();
-      if (await writes.allReadsMissWrite(key, reads, { ...limits, signal })) {
+      const isUnchanged = known !== undefined && missing.values.size === valuesBefore;
+      if (known !== undefined && !isUnchanged) this.#advancedNs = clock.now();
+      if (isUnchanged || (await writes.allReadsMissWrite(key, reads, { ...limits, signal }))) {
         this.#missing.set(key, missing);
         writes.trackReadOrWrite(first);
       } else {
