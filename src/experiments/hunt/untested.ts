@@ -49,6 +49,8 @@ export function describeOmittedWorkloads(space: SearchSpace): readonly string[] 
     if (findWorkloadMismatch(target, promise, one) === undefined) return 'name in --workload';
     const unsent = one.functions.filter((f) => !used.some((w) => w.functions.includes(f)));
     const loss = unsent.length === 0 ? '' : `, so ${unsent.join(', ')} will not be tested`;
+    if (one.check === 'lease-timing' && promise.leases === undefined)
+      return `the guarantee states no tolerance for leases${loss}`;
     return `the guarantee does not list the model ${one.model}${loss}`;
   });
   return Array.from(byReason, ([why, own]) => `${own.map(({ name }) => name).join(', ')}: ${why}`);
