@@ -121,9 +121,13 @@ export function* drawSetups(
     combinations.map((one) => [one, makeRandom(`${seed}/${one.name}`).float()]),
   );
   const order = combinations.toSorted((a, b) => (ranks.get(a) ?? 0) - (ranks.get(b) ?? 0));
-  for (let round = 0, left = count; left > 0; round++, left -= order.length) {
-    for (const one of order.slice(0, left))
+  // A hunt costs as much as twenty runs.
+  const cheap = order.filter(({ command }) => command !== 'hunt');
+  for (let round = 0, left = count; left > 0; round++) {
+    for (const one of (round === 0 || cheap.length === 0 ? order : cheap).slice(0, left)) {
+      left--;
       yield drawSetup(one, round === 0 ? seed : `${seed}.${round}`);
+    }
   }
 }
 
