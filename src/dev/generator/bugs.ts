@@ -30,7 +30,7 @@ export const STORE_BUGS: readonly StoreBug[] = [
   },
   { name: 'invented-values', concerns: reads },
   { name: 'empty-values', concerns: readsOneValue },
-  { name: 'mistyped-values', concerns: readsOneValue },
+  { name: 'mistyped-values', concerns: (one) => reads(one) || uses('dequeue')(one) },
   { name: 'erases-everything', concerns: keepsState, isConstant: true, needsKills: true },
   {
     name: 'racy-updates',

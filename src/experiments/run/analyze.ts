@@ -34,6 +34,7 @@ import { checkCatchUpGate } from '../../plan/lag-measurement.ts';
 import { suggestReplicasFlag } from '../../plan/replicas.ts';
 import { checkProbeWrites } from '../../harness/gates/probe-writes.ts';
 import { hasFailed } from '../../harness/gates/result.ts';
+import { describeUndecodedResults } from '../../harness/gates/undecoded-results.ts';
 import { checkDurability } from './durability.ts';
 import { sendNote } from '../control.ts';
 import { decideExcuses } from '../../results/excuses.ts';
@@ -103,10 +104,13 @@ export async function analyzeRun(
   const { assessment, verdict: shown = verdict } = assessed ?? {};
   if (shown !== undefined && shown !== verdict) await attempt(saveVerdict(shown, context));
   const excuses = decideExcuses(assessment ?? {}, honorsPromise);
-  const hints = suggestReplicasFlag(
-    { clusterKind, plan: plan.faults.planned, hasWeakReads: allowance.hasWeakReads },
-    assessment?.anomalies,
-  );
+  const hints = [
+    ...suggestReplicasFlag(
+      { clusterKind, plan: plan.faults.planned, hasWeakReads: allowance.hasWeakReads },
+      assessment?.anomalies,
+    ),
+    ...describeUndecodedResults(result?.statistics?.counts),
+  ];
   for (const hint of hints) sendNote(control, `note: ${hint}\n`);
   const { passedGates = [] } = result ?? {};
   // If no sanity check has passed, the harness has skipped them. A violation needs none.

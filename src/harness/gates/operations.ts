@@ -3,6 +3,7 @@ import type { Workload } from '../../contracts/workload.ts';
 import type { FinishedOperation } from '../recorder.ts';
 import { checkPhaseGates, type PhaseGateInput } from './phases.ts';
 import { checkGate, type GateResult, hasFailed } from './result.ts';
+import { UndecodedResults } from './undecoded-results.ts';
 
 /** Each operation type needs this many ok operations or this share of all, whichever is more. */
 const OK_OPERATIONS_MIN = 5;
@@ -30,6 +31,7 @@ export class OperationGates {
   readonly #options: OperationGateOptions;
   readonly #phases: PhaseTracker;
   readonly #counts: ReadonlyMap<string, OperationTypeCounts>;
+  readonly #undecoded = new UndecodedResults();
 
   constructor(options: OperationGateOptions, phases: PhaseTracker) {
     this.#options = options;
@@ -48,8 +50,9 @@ export class OperationGates {
     }
     counts.unsuccessful++;
     counts.lastError = completion.error;
-    if (this.#phases.classifyOperationPhase(intendedNs) === 'steady')
-      counts.unsuccessfulWhileSteady++;
+    if (this.#phases.classifyOperationPhase(intendedNs) !== 'steady') return;
+    counts.unsuccessfulWhileSteady++;
+    this.#undecoded.record(completion.error);
   }
 
   /** A different load does not help while one type of operation always fails. */
@@ -99,7 +102,8 @@ export class OperationGates {
       every[i],
     ]);
     const passed = [...byType, ...applied].flatMap((one) => (one && !hasFailed(one) ? one : []));
-    return [...[...enough, ...applied, ...every].filter(hasFailed), ...rare, ...passed];
+    const failed = [...enough, ...applied, ...every, ...this.#undecoded.gates()].filter(hasFailed);
+    return [...failed, ...rare, ...passed];
   }
 }
 

@@ -31,7 +31,7 @@ export type Behaviour =
   | 'invented-values'
   /** A read of a value returns the empty string. */
   | 'empty-values'
-  /** A read of a number returns text. */
+  /** An operation that returns stored data returns garbage text instead. */
   | 'mistyped-values'
   /** A crash loses the writes of `Conduct.windowNs`. */
   | 'loses-window'
@@ -69,6 +69,8 @@ const AFFECTED_SHARE = 0.2;
 /** A client that has never returned a value correctly has a mistake of its own. */
 const CORRECT_VALUES_MIN = 20;
 const INVENTED_NUMBER = 987_654_321;
+const GARBAGE = '\0\0\0';
+const UPDATES_WITH_RESULTS: ReadonlySet<string> = new Set(['txn', 'dequeue', 'incr']);
 const READ_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get', 'watch', 'list', 'echo']);
 
 export function isReadOnly({ f, value }: Invocation): boolean {
@@ -185,8 +187,13 @@ class DataCopy {
       : cells.begin(() => last);
     const result = this.#objects.execute(session.model, invocation, draft);
     const { value } = result;
-    const mayBeCorrupt = value !== null && ++this.#valuesRead > CORRECT_VALUES_MIN;
-    return toCompletion(mayBeCorrupt ? { value: this.#corrupt(request, value) } : result);
+    return toCompletion(
+      this.#mayCorrupt(value) ? { value: this.#corrupt(request, value) } : result,
+    );
+  }
+
+  #mayCorrupt(value: Json): boolean {
+    return value !== null && ++this.#valuesRead > CORRECT_VALUES_MIN;
   }
 
   /** Every second key shows an earlier state. A list that gets an append must be current. */
@@ -203,7 +210,7 @@ class DataCopy {
 
   #corrupt(request: Request, value: Json): Json {
     if (this.#isDue('empty-values', request)) return '';
-    if (this.#isDue('mistyped-values', request)) return '\0\0\0';
+    if (this.#isDue('mistyped-values', request)) return GARBAGE;
     if (!this.#isDue('invented-values', request)) return value;
     if (request.invocation.f !== 'txn') return invent(value);
     return microOpsOf(value).map(([kind, key, read]) => [kind, key, invent(read)]);
@@ -239,6 +246,9 @@ class DataCopy {
     if (isWrite && shows('lost-writes')) return completion;
     cells.commit(shows('torn-transactions') ? new Map(changes.entries().take(1)) : changes);
     if (isWrite && shows('repeated-writes')) this.#objects.perform(session.model, invocation);
+    const returnsData = completion.type === 'ok' && UPDATES_WITH_RESULTS.has(invocation.f);
+    if (returnsData && shows('mistyped-values') && this.#mayCorrupt(completion.value))
+      return { ...completion, value: GARBAGE };
     return shows('failed-writes') ? { type: 'fail', error: 'refused' } : completion;
   }
 }

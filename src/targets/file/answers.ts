@@ -3,17 +3,14 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Json } from '../../../checker/index.ts';
 import { copyAsJson } from '../../../checker/internal.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
+import { UNDECODABLE_RESULT } from '../../contracts/damaged-results.ts';
 import { isModulePath } from '../../lib/module-path.ts';
 import { isMultiKeyTransaction } from '../key-prefix.ts';
 import { isRecord, parseRespondingNode } from '../responses.ts';
 import { toStoreError } from '../store-error.ts';
 import { formatError } from './error-text.ts';
-import {
-  interpretReadResult,
-  interpretReadStep,
-  OBSERVING_FUNCTIONS,
-  type ReadContext,
-} from './read-results.ts';
+import { interpretReadResult, OBSERVING_FUNCTIONS, type ReadContext } from './read-results.ts';
+import { interpretTransactionResult } from './transaction-results.ts';
 import { isJson } from './values.ts';
 
 /** Operations whose result value must equal the invoked value. */
@@ -55,10 +52,14 @@ export function validateAnswer(
   if (isModulePath(model) || model === UNVALIDATED_MODEL)
     return { ...readCustomResult(invocation, response, resultFunctions, bad), ...served };
   const { applied } = response;
-  if (isMultiKeyTransaction(invocation)) {
-    if (applied === false) return { type: 'fail', error: 'not applied', ...responder };
-    const steps = validateTxnResult(invocation.value, response['value'], context, bad);
-    return { type, value: steps, ...served };
+  const isMultiKey = isMultiKeyTransaction(invocation);
+  if (isMultiKey && applied === false) return { type: 'fail', error: 'not applied', ...responder };
+  if (isMultiKey || (model === 'txn-kv' && applied !== false)) {
+    const given = response['value'];
+    const returned = given === undefined && !isMultiKey ? invocation.value : given;
+    const steps = interpretTransactionResult(invocation, returned, context, bad);
+    if (steps !== undefined) return { type, value: steps, ...served };
+    return { type: 'info', error: `${UNDECODABLE_RESULT}: ${formatError(given)}`, ...responder };
   }
   const isDeclinedLock = applied === false && LOCK_FUNCTIONS.includes(invocation.f);
   const result =
@@ -66,8 +67,6 @@ export function validateAnswer(
   const value = validateResultValue(invocation, result, context, bad);
   // The transaction's condition did not hold.
   if (invocation.f === 'txn' && applied === false) return { type, value, applied, ...served };
-  const problem = model === 'txn-kv' ? findChangedStep(invocation.value, value) : undefined;
-  if (problem !== undefined) throw bad(problem);
   if (isDeclinedLock) return { type, value, applied, ...served };
   if (invocation.f !== 'cas') return { type, value, ...served };
   if (typeof applied !== 'boolean') throw bad('must include applied: true or applied: false');
@@ -105,39 +104,4 @@ function validateResultValue(
   const problem = context.written.describeUnwrittenType(value);
   if (problem !== undefined) throw bad(problem);
   return value;
-}
-
-/** At a weak isolation level, no model would notice that a conditional transaction lost a step. */
-function findChangedStep(invoked: Json, returned: Json): string | undefined {
-  const toRequests = (steps: Json): unknown =>
-    Array.isArray(steps) && steps.map((step) => Array.isArray(step) && step.slice(0, 2));
-  return isDeepStrictEqual(toRequests(invoked), toRequests(returned))
-    ? undefined
-    : 'must contain all micro-operations of the transaction, with the reads filled in';
-}
-
-/**
- * Validates a custom client's transaction result. A client that drops a micro-operation or returns
- * numbers as strings would otherwise make the store look broken.
- */
-function validateTxnResult(
-  invoked: Json,
-  returned: unknown,
-  context: AnswerContext,
-  bad: (why: string) => Error,
-): Json {
-  const microOps = (Array.isArray(invoked) ? invoked : []) as readonly (readonly Json[])[];
-  if (!Array.isArray(returned) || returned.length !== microOps.length)
-    throw bad('must contain all micro-operations of the transaction, with the reads filled in');
-  return microOps.map(([operation = null, key = null, written = null], i) => {
-    const microOp: readonly unknown[] = Array.isArray(returned[i]) ? returned[i] : [];
-    const [actualType, actualKey, value] = microOp;
-    if (actualType !== operation || actualKey !== key || (operation !== 'r' && value !== written))
-      throw bad(`changes micro-operation ${i + 1}; only reads may be filled in`);
-    return [
-      operation,
-      key,
-      operation === 'r' ? interpretReadStep(i + 1, value, context, bad) : written,
-    ];
-  });
 }

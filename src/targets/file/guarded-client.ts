@@ -1,9 +1,11 @@
 import { setImmediate as immediate } from 'node:timers/promises';
 import type { Client, Completion, Invocation } from '../../contracts/client.ts';
+import { isDecodingError } from '../../contracts/damaged-results.ts';
 import type { Answer, ClientDefinition } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { decodeValue, findUndecodedBody } from '../decode-value.ts';
+import { lastResponse } from '../http/request-context.ts';
 import { isRecord } from '../responses.ts';
 import { toStoreError } from '../store-error.ts';
 import { type AnswerContext, describeInvocation, validateAnswer } from './answers.ts';
@@ -135,7 +137,11 @@ function completionOfException(error: unknown): Completion {
   if (error instanceof UserCodeTimeoutError) {
     return { type: 'info', error: 'timed out: the client ignored its deadline' };
   }
-  return { type: 'info', ...toStoreError(formatError(error)) };
+  // The body of an error response need not be JSON, so it is no sign of a damaged value.
+  const { status = 0 } = lastResponse.getStore() ?? {};
+  const text = formatError(error);
+  const isRefusal = status >= 300 && isDecodingError(text);
+  return { type: 'info', ...toStoreError(isRefusal ? `status ${status}: ${text}` : text) };
 }
 
 let turns = 0;

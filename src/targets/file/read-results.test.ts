@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
-import { expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Json } from '../../../checker/index.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
+import { isDecodingError } from '../../contracts/damaged-results.ts';
 import type { ClientDefinition } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { decodeValue } from '../decode-value.ts';
@@ -130,4 +131,69 @@ test.each<[string, (body: string) => unknown, ...string[]]>([
   ['of decodeValue, after such a body', decodeValue, respond('5'), WITHOUT_LENGTH],
 ])('an exception %s is no evidence', async (_, decode, ...responses) => {
   expect(await readResponses(decode, ...responses)).toMatchObject({ type: 'info' });
+});
+
+test('a parse error names the status of an error response, so that it is no sign of damage', async () => {
+  const errors = [];
+  for (const status of [200, 503]) {
+    const completion = await readResponses(JSON.parse, respond('<html>', status));
+    errors.push(completion?.type === 'info' && isDecodingError(completion.error));
+  }
+  expect(errors).toEqual([true, false]);
+});
+
+/** Performs transactions with the given results, and returns the last completion. */
+async function transact(
+  model: string,
+  ...exchanges: readonly (readonly [steps: Json, result: unknown])[]
+): Promise<Completion | undefined> {
+  const results = exchanges.map(([, result]) => result);
+  const invoke = async (): Promise<unknown> => ({ type: 'ok', value: results.shift() });
+  const setup = { code: new UserCodeBoundary('./store.ts'), name: 'store' };
+  const target = wrapWithContractChecks({ connect: () => ({ invoke }) as ClientDefinition }, setup);
+  await using client = target.connect('x:', { readMode: 'default', model, inSessions: false });
+  const key = model === 'txn-kv' && { key: 'g' };
+  let last;
+  for (const [value] of exchanges)
+    last = await client.invoke({ f: 'txn', ...key, value }, 60 * SECOND);
+  return last;
+}
+
+describe.each<[string, string, string, Json, Json, Json]>([
+  ['rw-transactions', 'w', 'r', 5, '[[', null],
+  ['list-append', 'append', 'r', [5], ['[['], []],
+  ['txn-kv', 'write', 'read', 5, '[[', null],
+])('in the model %s', (model, w, r, correct, damaged, absent) => {
+  const [write, read] = [[[w, 'k', 5]], [[r, 'k', null]]];
+  const proof = [
+    [write, write],
+    [read, [[r, 'k', correct]]],
+  ] as const;
+
+  test('an undecodable result of a transaction is evidence after a correct one', async () => {
+    const readAs = (result: unknown) => transact(model, ...proof, [read, result]);
+    expect(await readAs('[[')).toEqual({ type: 'ok', value: [[r, 'k', damaged]] });
+    expect(await readAs(null)).toEqual({ type: 'ok', value: [[r, 'k', absent]] });
+    expect(await readAs([[r, 'k', Number.NaN]])).toMatchObject({ type: 'ok' });
+    expect(await transact(model, ...proof, [write, '[['])).toEqual({
+      type: 'info',
+      error: 'undecodable result: [[',
+    });
+  });
+
+  test('the client is to blame for a form of transaction that it has never returned', async () => {
+    const mistake = { code: 'GONG-E145' };
+    await expect(transact(model, proof[0], [read, '[['])).rejects.toMatchObject(mistake);
+    const both = [...read, ...write];
+    await expect(transact(model, ...proof, [both, 'OK'])).rejects.toMatchObject(mistake);
+    await expect(transact(model, ...proof, [read, []])).rejects.toMatchObject(mistake);
+  });
+});
+
+test('the empty string is no absent key if a workload has written it', async () => {
+  const [write, read] = [[['write', 'k', '']], [['read', 'k', '']]];
+  expect(await transact('txn-kv', [write, write], [[['read', 'k', null]], read])).toEqual({
+    type: 'ok',
+    value: read,
+  });
 });

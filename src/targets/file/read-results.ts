@@ -41,6 +41,10 @@ const FORMS_BY_MODEL: ReadonlyMap<string, ResultForm> = new Map([
   ['append-list', LIST],
 ]);
 
+export function toUnwrittenText(result: unknown): string {
+  return toDamagedText(isJson(result) ? result : inspect(result));
+}
+
 export interface ReadContext {
   readonly model: string;
   readonly written: WrittenTypeTracker;
@@ -60,7 +64,7 @@ export function interpretReadResult(
   const form = FORMS_BY_MODEL.get(model) ?? ANY_VALUE;
   const isProven = written.hasReturnedWrittenValue(f);
   // The model `kv` stores plain strings, so its checker decides what an empty one means.
-  const isEmpty = result === null || (result === '' && model !== 'kv');
+  const isEmpty = result === null || (result === '' && model !== 'kv' && !written.hasEmptyString);
   if (f !== 'incr' && (isEmpty || (isProven && result === undefined))) return form.absent;
   if (!isJson(result)) {
     if (isProven) return form.toEvidence(inspect(result));
@@ -105,7 +109,7 @@ export function interpretReadStep(
   }
   if (result === null || result === undefined) return absent;
   const toEvidence = (part: unknown): Json =>
-    Number.isInteger(part) ? Number(part) : toDamagedText(isJson(part) ? part : inspect(part));
+    Number.isInteger(part) ? Number(part) : toUnwrittenText(part);
   if (!isList) return toEvidence(result);
   return Array.isArray(result) ? result.map(toEvidence) : [toDamagedText(toEvidence(result))];
 }

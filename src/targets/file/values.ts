@@ -27,6 +27,8 @@ export class WrittenTypeTracker {
   /** The functions that have returned a written value. */
   readonly #proven = new Set<string>();
   #hasLargeValue = false;
+  /** A custom workload may write the empty string, which then means no absent key. */
+  hasEmptyString = false;
 
   get isEmpty(): boolean {
     return this.#seen.size === 0;
@@ -35,6 +37,7 @@ export class WrittenTypeTracker {
   /** Records the type of an invoked value, or of its elements, such as the pair of a `cas`. */
   recordWrittenValue(value: Json): void {
     if (Array.isArray(value)) for (const one of value) this.recordWrittenValue(one);
+    this.hasEmptyString ||= value === '';
     const type = primitiveTypeOf(value);
     if (typeof value === 'string' && value.startsWith(LARGE_VALUE_PREFIX))
       this.#hasLargeValue = true;

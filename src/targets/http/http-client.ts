@@ -85,7 +85,7 @@ export class HttpClient implements AsyncDisposable {
     const endMs = performance.now() + deadlineNs / MILLISECOND;
     let [origin, path, leftNs] = [this.#origin, `${this.#base}${request.path}`, deadlineNs];
     const last = lastResponse.getStore() ?? {};
-    last.success = undefined;
+    last.success = last.status = undefined;
     for (let redirects = 0; ; redirects++) {
       const sent = { ...request, path };
       const result = await this.#connectTo(origin).sendAndReadResponse(sent, leftNs);
@@ -95,6 +95,7 @@ export class HttpClient implements AsyncDisposable {
       const answer = { status, body, headers: parseHeaders(rawHeaders) };
       responseListener.getStore()?.(sent, status);
       last.origin = origin === this.#origin ? undefined : origin;
+      last.status = status;
       if (status === 200) last.success = answer;
       if (location === undefined || !this.#followsRedirects) return answer;
       const next = URL.canParse(location, origin + path) ? new URL(location, origin + path) : null;

@@ -16,6 +16,7 @@ export const redirectTargets: AsyncLocalStorage<ReadonlyMap<string, string>> =
 export interface LastResponse {
   /** The origin to which the request was redirected, if it was. */
   origin?: string | undefined;
+  status?: number | undefined;
   /** The response, if it has arrived and has the status 200. */
   success?:
     | { readonly body: string; readonly headers: Readonly<Record<string, string>> }

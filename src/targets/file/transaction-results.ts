@@ -1,0 +1,58 @@
+/** Validates the result of a transaction, and keeps a damaged one as evidence. */
+import { isDeepStrictEqual } from 'node:util';
+import type { Json } from '../../../checker/index.ts';
+import type { Invocation } from '../../contracts/client.ts';
+import { isMultiKeyTransaction } from '../key-prefix.ts';
+import {
+  interpretReadResult,
+  interpretReadStep,
+  type ReadContext,
+  toUnwrittenText,
+} from './read-results.ts';
+
+type Step = readonly Json[];
+
+const isReadStep = ([kind]: Step): boolean => kind === 'r' || kind === 'read';
+
+/**
+ * Returns the steps that the history records. A client that drops a micro-operation or returns numbers
+ * as strings would otherwise make the store look broken.
+ *
+ * @param bad - builds the error for a mistake of the client, from the end of its message
+ * @returns undefined if the result is undecodable, and the transaction has no read that could show it
+ */
+export function interpretTransactionResult(
+  invocation: Invocation,
+  result: unknown,
+  context: ReadContext,
+  bad: (why: string) => Error,
+): Json | undefined {
+  const { written } = context;
+  const requested = (Array.isArray(invocation.value) ? invocation.value : []) as readonly Step[];
+  // A client may have separate code for transactions that only read, that only write, and that do both.
+  const form = `txn ${requested.some(isReadStep)} ${requested.every(isReadStep)}`;
+  const isProven = written.hasReturnedWrittenValue('txn') && written.hasReturnedWrittenValue(form);
+  let returned = result;
+  if (!Array.isArray(result) && isProven) {
+    if (!requested.some(isReadStep)) return undefined;
+    const isEmpty = result === undefined || result === null || result === '';
+    const read = isEmpty ? null : toUnwrittenText(result);
+    returned = requested.map((step) => (isReadStep(step) ? step.with(2, read) : step));
+  }
+  if (!Array.isArray(returned) || returned.length !== requested.length)
+    throw bad('must contain all micro-operations of the transaction, with the reads filled in');
+  const steps = requested.map((step, i): Step => {
+    const [kind = null, key = null, sent = null] = step;
+    const actual: readonly unknown[] = Array.isArray(returned[i]) ? returned[i] : [];
+    const isRead = isReadStep(step);
+    const fixed = isRead || kind === 'delete' ? [kind, key] : [kind, key, sent];
+    if (!isDeepStrictEqual(actual.slice(0, fixed.length), fixed))
+      throw bad(`changes micro-operation ${i + 1}; only reads may be filled in`);
+    if (!isRead) return step;
+    return isMultiKeyTransaction(invocation)
+      ? [kind, key, interpretReadStep(i + 1, actual[2], context, bad)]
+      : [kind, key, interpretReadResult('txn', actual[2], context, bad)];
+  });
+  for (const [, , value = null] of steps) written.recordReturnedValue(form, value);
+  return steps;
+}
