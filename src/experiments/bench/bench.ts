@@ -35,6 +35,7 @@ import { decideBenchResult } from './outcome.ts';
 import { type BenchReport, reportBench, saveEarlierRepetition } from './report.ts';
 import { describeBenchPlan } from './text.ts';
 import { errorReason } from '../outcome/outcome.ts';
+import { readDurability } from '../outcome/durability.ts';
 import { explainRunExit } from '../outcome/summarize-run.ts';
 import {
   type ExperimentControl,
@@ -196,6 +197,7 @@ async function runRepetition(
   const why = explainRunExit(facts, known);
   const isExcused = verdict?.valid === false && known !== EXIT.violation;
   const excused = isExcused ? facts.outcome.anomalies : undefined;
+  const durability = readDurability(facts);
   // Not every workload has a measurable staleness.
   const staleness = isExcused ? await analyzed.reads.staleness().catch(() => undefined) : undefined;
   const footprint = recordFootprint(run.system);
@@ -206,7 +208,14 @@ async function runRepetition(
     ],
     runs: [
       ...runs,
-      { subject: run.system.target.name, exit: known, why, excused, directory: paths.root },
+      {
+        subject: run.system.target.name,
+        exit: known,
+        why,
+        excused,
+        durability,
+        directory: paths.root,
+      },
     ],
     paths,
     flags,

@@ -1,4 +1,5 @@
 import { existsSync, realpathSync } from 'node:fs';
+import { mergeDurability } from '../outcome/durability.ts';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { sumCounts } from '../../analysis/statistics/operation-counts.ts';
@@ -81,11 +82,12 @@ export async function mergeBenchShards(
   requireOneBenchmark(first, shards);
   if (flags.force !== true) requireOneCluster(first, shards);
   const finished = shards.filter(({ json }) => !json.interrupted);
-  const runs = shards.map(({ index, json: { exit, reasons, excused }, directory }) => ({
+  const runs = shards.map(({ index, json: { exit, reasons, excused, durability }, directory }) => ({
     subject: `shard ${index}`,
     exit: isRetryableExit(exit) ? EXIT.infrastructure : exit,
     why: reasons?.[0]?.text,
     excused: excused?.flatMap(({ anomalies }) => anomalies),
+    durability: mergeDurability(durability ?? []),
     directory,
   }));
   const exits = runs.map(({ exit }) => exit);

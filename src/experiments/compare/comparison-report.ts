@@ -7,6 +7,7 @@ import {
   type MeasurementPair,
   SIGNIFICANCE_LEVEL,
 } from '../../analysis/statistics/comparison.ts';
+import type { Durability } from '../outcome/durability.ts';
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
 import { type MetricDefinition, metricFloor } from './metrics.ts';
 import { estimateValues, type ValueEstimates } from './estimates.ts';
@@ -32,6 +33,7 @@ export interface MeasuredRun {
   readonly why?: string | null;
   /** Violations that `--expect` or the promise of the target excuses. */
   readonly excused?: readonly { readonly kind: AnomalyKind; readonly count: number }[];
+  readonly durability?: Durability;
   readonly operations?: OperationCounts | null;
   readonly program?: string | null;
   /** Present only if the run had one. */

@@ -53,7 +53,7 @@ export async function readMeasuredRun(
     });
   }
   const summary = await summarizeRun(record, { honorsPromise: true, exit: exitOfRun });
-  const { exit, why = null, excused = [], anomalies } = summary;
+  const { exit, why = null, excused = [], durability, anomalies } = summary;
   const figures = findDecidingFigures(record);
   const isMeasured = bench === undefined || figures !== undefined || bench.knees.length > 0;
   const isComplete =
@@ -72,6 +72,7 @@ export async function readMeasuredRun(
     values: isComplete ? await measureMetrics(record, figures, metrics) : {},
     why,
     excused,
+    ...(durability && { durability }),
     operations: isComplete ? countOperations(record, figures) : null,
     program: manifest === undefined ? null : formatProgram(manifest),
     ...(manifest?.plantedBug !== undefined && { plantedBug: manifest.plantedBug }),

@@ -332,7 +332,7 @@ class Hunt {
   async #record(ended: EndedTrial): Promise<void> {
     const { keepGoing, observer } = this.#request;
     const { number, trial, result } = ended;
-    const { exit, why, excused } = result;
+    const { exit, why, excused, durability } = result;
     const isFailed = classifyRunExit(exit) === 'failed';
     const isLast = isFailed && !keepGoing && !this.#isKnown(result);
     const known = [...this.#failures.values()].flatMap((one) =>
@@ -347,7 +347,8 @@ class Hunt {
     const found = isFailed && isCounted ? await this.#saveNewFinding(ended) : undefined;
     const directory = found ?? (await this.#keepIfNotable(ended));
     const subject = describeTrialLoad(trial);
-    this.#runs.push({ subject, exit: isCounted ? exit : EXIT.pass, why, excused, directory });
+    const counted = isCounted ? exit : EXIT.pass;
+    this.#runs.push({ subject, exit: counted, why, excused, durability, directory });
     if (directory !== undefined) await this.#saveProgress();
     if (isCounted) this.#count({ ...ended, newStates }, directory);
     if (found !== undefined) observer.print(`saved trial ${number} in ${found}`);

@@ -41,7 +41,7 @@ export interface Trial {
   readonly quietTimeNs?: number;
 }
 
-export interface TrialResult extends Pick<RunOutcome, 'excused'> {
+export interface TrialResult extends Pick<RunOutcome, 'excused' | 'durability'> {
   readonly exit: ExitCode;
   /** The name under which equal failures are grouped. */
   readonly finding: string | undefined;
@@ -172,12 +172,23 @@ export async function runScheduleFile(
   const mistake = summary.exit === EXIT.usage ? explainFirstError(run) : undefined;
   const why = mistake ?? explanation ?? sentence ?? summary.why ?? undefined;
   const hasFailedToStart = run.errors.length > 0 && record.statistics === undefined;
-  const { exit, excused } = summary;
+  const { exit, excused, durability } = summary;
   const workloads = await Promise.all(
     record.workloads?.map(async (one): Promise<TrialWorkload> => {
       const own = await summarizeRun(one, { honorsPromise });
       return { name: one.name, exit: own.exit, record: one };
     }) ?? [Promise.resolve({ name: workload, exit, record })],
   );
-  return { exit, finding, failures, why, excused, hasFailedToStart, record, workloads, seconds };
+  return {
+    exit,
+    finding,
+    failures,
+    why,
+    excused,
+    durability,
+    hasFailedToStart,
+    record,
+    workloads,
+    seconds,
+  };
 }

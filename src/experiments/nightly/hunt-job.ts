@@ -9,6 +9,7 @@ import { type HuntFlagsAndChoices, prepareHunt, requireHuntable } from '../hunt/
 import type { HuntFinding, HuntResult } from '../hunt/result.ts';
 import { saveHunt } from '../hunt/save.ts';
 import { describeTrialLine } from '../hunt/terminal.ts';
+import { mergeDurability } from '../outcome/durability.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
 import type { Combination } from './combinations.ts';
 import type { HuntSlice, JobResult, NightlyRunJob } from './job.ts';
@@ -111,11 +112,13 @@ function toHuntFacts(result: HuntResult): RunLogFields {
   const countFaults = (kind: string): number =>
     trialLog.reduce((sum, { faults }) => sum + (faults[kind] ?? 0), 0);
   const excused = result.excused.flatMap(({ anomalies }) => anomalies);
+  const durability = mergeDurability(result.durability ?? []);
   return {
     exit: (error ?? outage)?.exit ?? EXIT.pass,
     sentence: error?.text ?? lastProblem?.why,
     ...(error === undefined && outage !== undefined && { hasOutage: true }),
     ...(excused.length > 0 && { excused }),
+    ...(durability && { durability }),
     faults: Object.fromEntries(kinds.values().map((kind) => [kind, countFaults(kind)])),
     hunt: {
       trials: { ...trials, passed: trials.passed - contended.length },

@@ -11,6 +11,7 @@ import {
   withWorstExitCode,
 } from './result.ts';
 import { defined } from '../../lib/assert.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
 import type { Shard } from '../../lib/shard.ts';
 
 /**
@@ -60,6 +61,12 @@ export function joinShards(
   const blind = shards.flatMap((each) =>
     each.blind === null ? [] : [`on shard ${formatShard(each.shard)} ${each.blind}`],
   );
+  // Each shard has a part of the runs of a hunt.
+  const { durability } = decideOutcome(
+    shards
+      .flatMap((each) => each.durability ?? [])
+      .map((one) => ({ subject: one.subject, exit: EXIT.pass, durability: one })),
+  );
   return {
     schema: 1,
     night,
@@ -68,6 +75,7 @@ export function joinShards(
     exit,
     reasons,
     excused: shards.flatMap(({ excused }) => excused),
+    ...(durability && { durability }),
     seconds: shards.reduce((sum, { seconds }) => sum + seconds, 0),
     findings,
     controls: sumDetections(shards.map(({ controls }) => controls)),

@@ -14,6 +14,8 @@ import type { FaultSubset, ReproductionCounts } from '../hunt/shrink.ts';
 import type { TurnRecord } from '../hunt/turn-record.ts';
 import type { ReplayFile } from '../../plan/replay-file.ts';
 import type { Commit } from './commit.ts';
+import type { Durability } from '../outcome/durability.ts';
+import { DURABILITY_SCHEMA } from '../outcome/stored-outcome.ts';
 import type { ExcusedAnomalyCount } from '../outcome/outcome.ts';
 import type { NamedFailure } from '../outcome/failure-name.ts';
 import type { Recurrence } from '../outcome/recurrence.ts';
@@ -45,6 +47,7 @@ export interface LoggedRun {
   readonly kind?: FailureKind | undefined;
   /** The violations that `--expect` or a documented weakness covers. */
   readonly excused?: readonly ExcusedAnomalyCount[];
+  readonly durability?: Durability;
   /** The name of the target that was abandoned after this run. */
   readonly abandoned?: string;
   readonly sentence?: string | undefined;
@@ -178,12 +181,11 @@ const RUN_DETAILS_SCHEMA = z.object({
         kind: TEXT,
         count: COUNT,
         excuse: TEXT.optional(),
-        loss: z
-          .object({ operationShare: z.number(), isDurabilityUntested: z.boolean() })
-          .optional(),
+        operationShare: z.number().optional(),
       }),
     )
     .readonly(),
+  durability: DURABILITY_SCHEMA,
   abandoned: TEXT,
   attempt: TEXT,
   faultSubset: z.array(COUNT).readonly(),

@@ -81,5 +81,6 @@ function toRunOutcome(run: LoggedRun): RunOutcome {
     directory,
     task: JSON.stringify([cell, seeds ?? seed]),
     excused,
+    durability: run.durability,
   };
 }

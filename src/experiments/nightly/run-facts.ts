@@ -48,7 +48,7 @@ export async function readRunLogFields(
   run: ChildRunResult,
 ): Promise<RunLogFields> {
   const record = await readOptionalRunRecord(run.result?.directory);
-  const { exit, failures, why, excused = [] } = await assessRun(cell, record, run.exit);
+  const { exit, failures, why, excused = [], durability } = await assessRun(cell, record, run.exit);
   const kept = record && { directory: record.paths.root };
   if (purpose === 'repeat') {
     const { recurrence, other } = judgeRepeat(wanted, failures);
@@ -81,6 +81,7 @@ export async function readRunLogFields(
     ...(program && { program: { target: cell.target, ...program } }),
     ...(record && { ...kept, ...(await readCoverage(record)) }),
     ...(excused.length > 0 && { excused }),
+    ...(durability && { durability }),
   };
 }
 

@@ -2,6 +2,7 @@ import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { EXIT, type ExitCode, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf } from '../../lib/failure-message.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
+import { type Durability, mergeDurability } from './durability.ts';
 
 /** Violations of one kind that `--expect` or a documented weakness of the target excuses. */
 export interface ExcusedAnomalyCount {
@@ -9,27 +10,14 @@ export interface ExcusedAnomalyCount {
   readonly count: number;
   /** The reason given in the `--expect` entry, or the note of the documented weakness. */
   readonly excuse?: string | undefined;
-  /** Present if the run has excused a loss in windows. */
-  readonly loss?: ExcusedLoss | undefined;
-}
-
-/** How much of a run, or of several, the windows of a loss have left unchecked. */
-export interface ExcusedLoss {
   /** See `LossCheck.operationShare`. Of several runs, the largest. */
-  readonly operationShare: number;
-  /** True if no write of any of the runs had to survive an event. */
-  readonly isDurabilityUntested: boolean;
+  readonly operationShare?: number | undefined;
 }
 
-export function mergeExcusedLosses(
-  counts: readonly ExcusedAnomalyCount[],
-): ExcusedLoss | undefined {
-  const losses = counts.flatMap(({ loss }) => loss ?? []);
-  if (losses.length === 0) return undefined;
-  return {
-    operationShare: losses.reduce((max, one) => Math.max(max, one.operationShare), 0),
-    isDurabilityUntested: losses.every((one) => one.isDurabilityUntested),
-  };
+/** Returns the largest share of the load in loss windows; undefined if no loss was excused in windows. */
+export function findLargestLossShare(counts: readonly ExcusedAnomalyCount[]): number | undefined {
+  const shares = counts.flatMap(({ operationShare }) => operationShare ?? []);
+  return shares.length === 0 ? undefined : shares.reduce((a, b) => Math.max(a, b));
 }
 
 export interface RunOutcome {
@@ -42,6 +30,7 @@ export interface RunOutcome {
   /** Runs with the same task are attempts at the same work. Absent if the run is never retried. */
   readonly task?: string | undefined;
   readonly excused?: readonly ExcusedAnomalyCount[] | undefined;
+  readonly durability?: Durability | undefined;
 }
 
 export interface FailureReason {
@@ -69,6 +58,8 @@ export interface OverallOutcome {
   /** Sorted by the precedence of their exit codes. */
   readonly reasons: readonly FailureReason[];
   readonly excused: readonly ExcusedRunsSummary[];
+  /** Present if a run had an event of a declared loss. */
+  readonly durability?: readonly (Durability & { readonly subject: string })[] | undefined;
 }
 
 const RETRYABLE_EXIT_CODES: ReadonlySet<ExitCode> = new Set([
@@ -101,10 +92,15 @@ export function decideOutcome(
     ...problems.filter(({ exit }) => exit !== EXIT.pass),
   ];
   const reasons = all.toSorted((a, b) => compareExitSeverity(a.exit, b.exit));
+  const durability = subjects.flatMap(([subject, own]) => {
+    const merged = mergeDurability(own.map((run) => run.durability));
+    return merged ? { subject, ...merged } : [];
+  });
   return {
     exit: reasons[0]?.exit ?? EXIT.pass,
     reasons,
     excused: subjects.flatMap(([subject, own]) => collectExcusedViolations(subject, own)),
+    ...(durability.length > 0 && { durability }),
   };
 }
 
@@ -182,8 +178,10 @@ function collectExcusedViolations(
     ({ kind }) => kind,
   );
   const anomalies = Array.from(byKind, ([kind, each]) => {
-    const [count, loss] = [each.reduce((sum, one) => sum + one.count, 0), mergeExcusedLosses(each)];
-    return { kind, count, excuse: each[0]?.excuse, ...(loss && { loss }) };
+    const count = each.reduce((sum, one) => sum + one.count, 0);
+    const operationShare = findLargestLossShare(each);
+    const share = operationShare !== undefined && { operationShare };
+    return { kind, count, excuse: each[0]?.excuse, ...share };
   });
   const counts = { count: affected.length, of: runs.length };
   return [{ subject, runs: counts, anomalies, ...optionalDirectoryField(affected[0]) }];

@@ -5,7 +5,7 @@ import { EXIT } from '../../lib/exit-codes.ts';
 import {
   type ExcusedRunsSummary,
   type FailureReason,
-  mergeExcusedLosses,
+  findLargestLossShare,
   type OverallOutcome,
 } from './outcome.ts';
 import { plural } from '../../lib/text.ts';
@@ -43,10 +43,16 @@ function describeExcusedViolations(
 }
 
 function describeLossWindows({ anomalies, runs }: ExcusedRunsSummary): string {
-  const loss = mergeExcusedLosses(anomalies);
-  if (loss === undefined) return '';
-  const share = `${runs.count > 1 ? 'up to ' : ''}${Math.ceil(100 * loss.operationShare)}%`;
-  return `; ${share} of the load lay in loss windows${loss.isDurabilityUntested ? '; tested no durability' : ''}`;
+  const largest = findLargestLossShare(anomalies);
+  if (largest === undefined) return '';
+  const share = `${runs.count > 1 ? 'up to ' : ''}${Math.ceil(100 * largest)}%`;
+  return `; ${share} of the load lay in loss windows`;
+}
+
+function describeUntestedDurability({ durability = [] }: OverallOutcome): readonly string[] {
+  return durability.flatMap((one) =>
+    one.isTested ? [] : truncateToOneLine(`tested no durability: ${one.subject}: ${one.why}`),
+  );
 }
 
 /** Returns the lines that every report format prints: the reasons, then the excused violations. */
@@ -54,8 +60,12 @@ export function outcomeLines(outcome: OverallOutcome): readonly string[] {
   return [...outcome.reasons.map(describeFailureReason), ...excuseLines(outcome)];
 }
 
-export function excuseLines({ reasons, excused }: OverallOutcome): readonly string[] {
-  return excused.map((each) => describeExcusedViolations(each, reasons));
+/** Returns what the excuses have covered, and where they have left nothing to test. */
+export function excuseLines(outcome: OverallOutcome): readonly string[] {
+  return [
+    ...outcome.excused.map((each) => describeExcusedViolations(each, outcome.reasons)),
+    ...describeUntestedDurability(outcome),
+  ];
 }
 
 /** No line starts with text from the store, which GitHub Actions could take for a command. */
@@ -70,7 +80,8 @@ export function outcomeBlock(outcome: OverallOutcome): Block {
   const items = outcomeLines(outcome);
   if (items.length === 0) return undefined;
   const isPassed = outcome.exit === EXIT.pass;
-  const title = isPassed ? 'Excused violations' : `Reasons for exit code ${outcome.exit}`;
+  const doubt = outcome.excused.length > 0 ? 'Excused violations' : 'Not tested';
+  const title = isPassed ? doubt : `Reasons for exit code ${outcome.exit}`;
   return { type: 'outcome', tone: isPassed ? 'doubt' : toneOfExit(outcome.exit), title, items };
 }
 
@@ -91,7 +102,8 @@ export function outcomeMarkdown(
 }
 
 /** Returns an error per reason and a warning per excused subject. */
-export function outcomeAnnotations({ reasons, excused }: OverallOutcome): readonly Annotation[] {
+export function outcomeAnnotations(outcome: OverallOutcome): readonly Annotation[] {
+  const { reasons, excused } = outcome;
   const locate = (text: string, directory: string | undefined): string =>
     directory === undefined ? text : `${text}\n${directory}`;
   return [
@@ -104,6 +116,11 @@ export function outcomeAnnotations({ reasons, excused }: OverallOutcome): readon
       level: 'warning',
       title: `Gong: ${nameCoverage(each, reasons)} violations`,
       message: locate(describeExcusedViolations(each, reasons), each.directory),
+    })),
+    ...describeUntestedDurability(outcome).map((message): Annotation => ({
+      level: 'warning',
+      title: 'Gong: tested no durability',
+      message,
     })),
   ];
 }
@@ -122,7 +139,8 @@ export function outcomeJunit(
 }
 
 /** Returns a failed test per reason (or one passed test) and a skipped test per excused subject. */
-export function outcomeJunitSuite({ reasons, excused }: OverallOutcome): JunitTestSuite {
+export function outcomeJunitSuite(outcome: OverallOutcome): JunitTestSuite {
+  const { reasons, excused } = outcome;
   const failed = reasons.map((reason): TestCase => {
     const { exit, subject, directory } = reason;
     const message = describeFailureReason(reason);
@@ -137,11 +155,16 @@ export function outcomeJunitSuite({ reasons, excused }: OverallOutcome): JunitTe
     status: 'excused',
     sentence: describeExcusedViolations(each, reasons),
   }));
+  const untested = describeUntestedDurability(outcome).map((sentence): TestCase => ({
+    name: sentence,
+    status: 'warning',
+    sentence,
+  }));
   const passed: TestCase = { name: 'all runs', status: 'passed', sentence: '' };
   return {
     name: 'outcome',
     seconds: 0,
-    cases: [...(failed.length === 0 ? [passed] : failed), ...skipped],
+    cases: [...(failed.length === 0 ? [passed] : failed), ...skipped, ...untested],
   };
 }
 

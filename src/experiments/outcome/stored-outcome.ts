@@ -2,9 +2,14 @@ import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { z } from 'zod';
 import { type DocumentReadResult, describeReadError } from '../../report/documents.ts';
+import type { Durability } from './durability.ts';
 import type { OverallOutcome } from './outcome.ts';
 
 const RUN_COUNTS_SCHEMA = z.object({ count: z.int(), of: z.int() });
+export const DURABILITY_SCHEMA: z.ZodType<Durability> = z.discriminatedUnion('isTested', [
+  z.object({ isTested: z.literal(true) }),
+  z.object({ isTested: z.literal(false), why: z.string() }),
+]);
 const OUTCOME_SCHEMA = z.object({
   exit: z.int(),
   reasons: z
@@ -26,6 +31,7 @@ const OUTCOME_SCHEMA = z.object({
       }),
     )
     .optional(),
+  durability: z.array(z.object({ subject: z.string() }).and(DURABILITY_SCHEMA)).optional(),
 });
 
 /**

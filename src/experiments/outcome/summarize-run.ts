@@ -7,11 +7,11 @@ import {
   type RunResults,
 } from '../../report/index.ts';
 import { EXIT, type ExitCode, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
-import { DURABILITY_GATE } from '../../results/excuses.ts';
+import { mergeDurability, readDurability } from './durability.ts';
 import type { RunOutcome } from './outcome.ts';
 
 /** The facts of one run directory that affect the outcome of a set of runs. */
-export interface RunExitAndAnomalies extends Pick<RunOutcome, 'why' | 'excused'> {
+export interface RunExitAndAnomalies extends Pick<RunOutcome, 'why' | 'excused' | 'durability'> {
   readonly exit: ExitCode;
   readonly anomalies: readonly AnomalyKindTally[];
 }
@@ -54,15 +54,13 @@ export async function summarizeRun(
     exit === EXIT.violation && unexcused !== undefined
       ? `${unexcused.kind}: ${unexcused.explanation}`
       : explainRunExit(record, exit);
-  const { losses, untestedDurability } = record.outcome ?? {};
-  const isDurabilityUntested =
-    untestedDurability !== undefined ||
-    record.gateFailures.some(({ gate }) => gate === DURABILITY_GATE);
-  const loss = losses && { operationShare: losses.operationShare, isDurabilityUntested };
+  const losses = record.outcome?.losses;
+  const share = losses && { operationShare: losses.operationShare };
   const excused = anomalies
     .filter(isExcused)
-    .map(({ kind, count, excuse }) => ({ kind, count, excuse, ...(loss && { loss }) }));
-  return { exit, why: exit === EXIT.pass ? null : (why ?? null), excused, anomalies };
+    .map(({ kind, count, excuse }) => ({ kind, count, excuse, ...share }));
+  const durability = readDurability(record);
+  return { exit, why: exit === EXIT.pass ? null : (why ?? null), excused, durability, anomalies };
 }
 
 /** SAFETY: each workload has its own excuses, so each is summarized alone. */
@@ -88,6 +86,7 @@ async function summarizeWorkloads(
     exit,
     why: exit === EXIT.pass ? null : (why ?? null),
     excused: all.flatMap(({ excused = [] }) => excused),
+    durability: mergeDurability(all.map(({ durability }) => durability)),
     anomalies: all.flatMap(({ anomalies }) => anomalies),
   };
 }

@@ -142,6 +142,7 @@ async function performAndSummarize(
     directory,
     why: summary?.why,
     excused: summary?.excused,
+    durability: summary?.durability,
     terms: record?.manifest?.terms,
   };
 }

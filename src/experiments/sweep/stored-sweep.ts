@@ -77,7 +77,7 @@ export async function readFinishedSweep(directory: string): Promise<FinishedSwee
       fix: 'repeat gong sweep with the same options, which reuses the finished runs',
     });
   }
-  const { exit, reasons, excused, cells, notes = [] } = document;
+  const { exit, reasons, excused, durability, cells, notes = [] } = document;
   const names = document.combinations.map(({ name }) => name);
   const done = new Map(
     document.runs.map(({ cell, combination, repetition, ...run }) => [
@@ -88,7 +88,7 @@ export async function readFinishedSweep(directory: string): Promise<FinishedSwee
   return {
     definition,
     result: { ...summarizeSweep(definition, done, cells), notes },
-    outcome: { exit, reasons, excused },
+    outcome: { exit, reasons, excused, ...(durability && { durability }) },
     runs: [...done.values()],
     writtenAt: document.directory,
   };

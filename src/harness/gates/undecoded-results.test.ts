@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { evidence } from '../../../nemesis/index.ts';
 import { OperationCounter } from '../../analysis/statistics/operation-counts.ts';
 import { PhaseTracker } from '../../analysis/statistics/phase.ts';
 import { nodeId } from '../../contracts/names.ts';
@@ -25,7 +26,9 @@ test.each([
     gates.record({ ...sent, invocation, completion: { type: 'info', error } });
     counter.recordError(error, 1);
   }
-  const hasFailed = gates.gates({ faults: [] }).some(({ gate }) => gate === 'decoded-results');
+  const hasFailed = gates
+    .gates({ evidence, faults: [] })
+    .some(({ gate }) => gate === 'decoded-results');
   const notes = describeUndecodedResults(counter.counts()).map(() => 'notes');
   expect([...(hasFailed ? ['fails'] : []), ...notes]).toEqual(all);
 });
