@@ -291,3 +291,59 @@ test.each([
     expect(assessed.result).toBe(result);
   },
 );
+
+test('a repetition explains no second issue of an id, so no search is needed', async () => {
+  const options = { ...declare('duplicate'), budgetNs: 0 };
+  const { result } = await assess('unique-ids', '1 generate null 1; 2 generate null 1', options);
+  expect(result).toBe('rejected');
+});
+
+describe('invariants', () => {
+  const judge = async (text: string, options: AssessOptions) =>
+    (await assess(path.join(import.meta.dirname, 'testdata/payments.mjs'), text, options)).result;
+  const FLAWS = {
+    'failed-write-visible': '1 pay 1; 2 pay 2!; 41 read null [1,2]',
+    duplicate: '1 pay 1; 2 pay 2; 41 read null [1,1,2]',
+    'stale-read': '1 pay 1; 2 read null []; 41 read null [1]',
+    'lost-write': '1 pay 1; 2 pay 2; 41 read null [1]',
+  };
+
+  test.each(['failed-write-visible', 'duplicate', 'stale-read'] as const)(
+    'accept a declared %s, and no other flaw',
+    async (kind) => {
+      const invented = '1 pay 1; 2 read null [1,7]; 41 read null [1]';
+      for (const [flaw, text] of Object.entries({ ...FLAWS, invented }))
+        expect([flaw, await judge(text, declare(kind))]).toEqual([
+          flaw,
+          flaw === kind ? 'excused' : 'rejected',
+        ]);
+    },
+  );
+
+  test('accept a loss at any time only if an entry names them', async () => {
+    const entries = [{ kinds: ['lost-write'] as const, invariant: 'kept' }];
+    expect(await judge(FLAWS['lost-write'], declare('lost-write'))).toBe('rejected');
+    expect(await judge(FLAWS['lost-write'], { entries })).toBe('excused');
+    expect(await judge(FLAWS['stale-read'], { entries })).toBe('rejected');
+  });
+
+  test('need no documented stale reads if a known loss explains them', async () => {
+    const options = { ...declare('stale-read'), log: logFault('kill', 12, 14) };
+    const entries = [{ kinds: WINDOW.allows, faults: WINDOW.faults, windowNs: SECOND }];
+    const model = path.join(import.meta.dirname, 'testdata/payments.mjs');
+    const text = '1 pay 1; 11.5 pay 2; 41 read null [1]';
+    const { anomalies } = await assess(model, text, { ...options, entries });
+    expect(anomalies).toMatchObject([{ excusedBy: 'expectation' }]);
+  });
+});
+
+test.each([
+  ['3 dequeue!; 4 dequeue!; 5 dequeue null 3', 'excused'],
+  ['3 dequeue!; 5 dequeue null 3', 'rejected'],
+  ['0.5 dequeue!; 0.6 dequeue!; 5 dequeue null 3', 'rejected'],
+  ['3 dequeue!; 5 dequeue null 3; 6 dequeue!', 'rejected'],
+])('a failed dequeue takes at most one element, within its own time: %s', async (rest, result) => {
+  const steps = `1 enqueue 1; 2 enqueue 2; 2.5 enqueue 3; ${rest}; 41 dequeue`.split('; ');
+  const text = steps.toSorted((a, b) => parseFloat(a) - parseFloat(b)).join('; ');
+  expect((await assess('queue', text, declare('failed-write-visible'))).result).toBe(result);
+});

@@ -31,14 +31,23 @@ export function mayFollowFromFlawedWrites(
 ): boolean {
   const { kind, invariant } = violation;
   const { lost, repeated, appliedDespiteFailure } = run.allowance;
-  // Gong cannot tell which operations of a workload file write.
-  if (invariant !== undefined || model === 'echo') return false;
+  // SAFETY: an invariant such as "exactly once" ignores operations of unknown outcome. If any operation
+  // may be lost, it would miss every other flaw too, so the excuse must name the invariant.
+  if (invariant !== undefined)
+    return (
+      repeated.includes(excuse) ||
+      appliedDespiteFailure.includes(excuse) ||
+      (lost.includes(excuse) && excuse.invariant === invariant)
+    );
+  if (model === 'echo') return false;
   const isCounter = model.endsWith('counter');
   if (kind === 'value-never-written') return isCounter && repeated.includes(excuse);
   // The classification of a collection removes the elements that it has explained, and checks the rest
   // with the strict model. Only a failed dequeue has an effect that no element shows.
   const structure = MODELS.get(model)?.structure;
   if (structure === 'set' || structure === 'list') return false;
+  // A further effect only skips an id, and the search would try every subset of them.
+  if (model === 'unique-ids' && !lost.includes(excuse)) return false;
   if (appliedDespiteFailure.includes(excuse) && kind !== 'duplicate') return true;
   if (structure === 'queue') return false;
   if (repeated.includes(excuse)) return true;

@@ -137,8 +137,15 @@ export class LossJudge {
         (((this.#windows.get(one)?.length ?? 0) > 0 &&
           mayFollowFromLoss(violation, one, model, run)) ||
           (mayFollowFromFlawedWrites(violation, one, model, run) &&
-            hasFlawedWrites(this.#locateFlaws(new Set([one]))))),
+            hasFlawedWrites(this.#locateFlaws(new Set([one])))) ||
+          // A broken invariant has no kind by which stale reads could be excused.
+          (violation.invariant !== undefined && isLagPermission(one))),
     );
+  }
+
+  #weakensWrites(excuse: Excuse): boolean {
+    const hasWindows = (this.#windows.get(excuse)?.length ?? 0) > 0;
+    return hasWindows || hasFlawedWrites(this.#locateFlaws(new Set([excuse])));
   }
 
   #listUnexcused(violations: readonly ViolationGroup[]): readonly ViolationGroup[] {
@@ -148,7 +155,8 @@ export class LossJudge {
   #locateFlaws(causes: ReadonlySet<Excuse>): AllowedFlaws {
     const { allowance } = this.#run;
     const own = deriveAllowance({ ...allowance, permissions: [...causes] });
-    const allowed = locateFlaws({ ...own, stale: allowance.stale }, this.#run);
+    const stale = allowance.stale.filter((one) => !one.invariant || causes.has(one));
+    const allowed = locateFlaws({ ...own, stale }, this.#run);
     return this.#isLagging ? { ...allowed, stale: [EVERYWHERE] } : allowed;
   }
 
@@ -159,7 +167,7 @@ export class LossJudge {
     earlier: Iterable<Excuse> = [],
   ): Promise<readonly ViolationGroup[]> {
     const causes = new Set([...earlier, ...suspects.flatMap((one) => this.#listCauses(one))]);
-    const needed = new Set(causes);
+    const needed = new Set([...causes].filter((one) => this.#weakensWrites(one)));
     const allowed = this.#locateFlaws(causes);
     const windows = [...causes].flatMap((loss) => this.#windows.get(loss) ?? []);
     for (const window of windows) this.#usedWindows.add(window);
@@ -213,9 +221,10 @@ export class LossJudge {
       this.#undecided ??= BUDGET_ENDED;
     const failing = this.#listUnexcused(settled);
     const explainedBy = Array.from(needed, ({ declaration }) => declaration);
-    const endNs = hasFlawedWrites(allowed)
-      ? Infinity
-      : Math.max(...windows.map((one) => one.endNs));
+    const endNs =
+      hasFlawedWrites(allowed) || windows.length === 0
+        ? Infinity
+        : Math.max(...windows.map((one) => one.endNs));
     return [
       ...remaining.filter(
         (one) => !failing.some((known) => known.kind === one.kind && isSame(known, one)),

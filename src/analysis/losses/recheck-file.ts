@@ -46,12 +46,12 @@ export async function recheckWithFile(
     if (!(error instanceof ReadAbortedError)) throw error;
     return { ...ofInvariants, undecided: BUDGET_ENDED };
   }
-  const { verdict, late, needsLag, undecided = ofInvariants.undecided } = ofModel;
+  const { verdict, late, undecided = ofInvariants.undecided } = ofModel;
   return {
     verdict: ofInvariants.verdict ? combineVerdicts(verdict, ofInvariants.verdict) : verdict,
     operations: ofModel.operations,
     late,
-    needsLag,
+    needsLag: ofModel.needsLag === true || ofInvariants.needsLag === true,
     undecided,
   };
 }

@@ -1,25 +1,25 @@
 import type { Invariant } from '../../contracts/custom-workload.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
+import type { HistoryFindings } from '../../results/eventual.ts';
 import { type InvariantHooks, type InvariantRules, judgeInvariants } from '../invariants/judge.ts';
-import type { KeyedHistory, PlacedOperation } from '../invariants/read.ts';
+import type { KeyedHistory } from '../invariants/read.ts';
 import { makeSingleKeyVerdict } from '../judge/single-key.ts';
 import type { RecheckRequest, RecheckResult } from './recheck.ts';
-import { findWindow, type Weakening } from './weakening.ts';
+import { weakenKeyedHistory } from './weakened-records.ts';
+import type { AllowedFlaws } from './weakening.ts';
 
 /** Evaluates only the invariants that the recorded history has broken, and only on their keys. */
 export function recheckInvariants(
   rules: InvariantRules,
   history: KeyedHistory,
-  { weakening, scopes }: RecheckRequest,
+  request: RecheckRequest,
   hooks: InvariantHooks,
 ): RecheckResult {
+  const { weakening, allowed, scopes } = request;
   const rounds = history.rounds.filter(({ startMs }) => startMs * MILLISECOND < weakening.cutNs);
   const lacksFinal =
     rules.finalRead !== undefined && rounds.length === 0 && weakening.cutNs < Infinity;
-  const byKey = new Map(
-    Array.from(history.byKey, ([key, all]) => [key, all.flatMap((one) => weaken(one, weakening))]),
-  );
   const invariants = new Map(
     Array.from(rules.invariants, ([name, invariant]): [string, Invariant] => {
       const keys = new Set(
@@ -31,10 +31,19 @@ export function recheckInvariants(
   );
   try {
     const own = { ...rules, invariants, ...(lacksFinal && { finalRead: undefined }) };
-    const findings = judgeInvariants(own, { ...history, byKey, rounds }, hooks);
-    if (findings.anomalies.length === 0) return {};
+    const judge = (stale: AllowedFlaws['stale']): HistoryFindings => {
+      const flaws = { ...allowed, stale };
+      const byKey = weakenKeyedHistory(history, rules.finalRead, weakening, flaws);
+      return judgeInvariants(own, { ...history, byKey, rounds }, hooks);
+    };
+    const fresh = judge([]);
+    const mayLag = fresh.anomalies.length > 0 && allowed.stale.length > 0;
+    const findings = mayLag ? judge(allowed.stale) : fresh;
+    const needsLag = countViolations(findings) < countViolations(fresh);
+    if (findings.anomalies.length === 0) return { needsLag };
     return {
       verdict: { ...makeSingleKeyVerdict({ valid: false, model: rules.file }, 'time'), findings },
+      needsLag,
     };
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
@@ -42,16 +51,8 @@ export function recheckInvariants(
   }
 }
 
-function weaken(placed: PlacedOperation, weakening: Weakening): readonly PlacedOperation[] {
-  const { operation } = placed;
-  const [invokeTime, returnTime] = [operation.start * MILLISECOND, operation.end * MILLISECOND];
-  if (invokeTime >= weakening.cutNs) return [];
-  const isKnown =
-    returnTime < weakening.cutNs && !findWindow({ invokeTime, returnTime }, weakening);
-  if (isKnown || operation.outcome !== 'ok') return [placed];
-  return [
-    { ...placed, operation: { ...operation, outcome: 'info', output: undefined, end: Infinity } },
-  ];
+function countViolations({ anomalies }: HistoryFindings): number {
+  return anomalies.reduce((sum, { count }) => sum + count, 0);
 }
 
 /** The history before an event has no final read, so it cannot break an invariant that uses one. */

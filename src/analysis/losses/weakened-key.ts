@@ -7,7 +7,8 @@ import {
   REGISTER_EXTRACTOR,
   TRANSACTION_EXTRACTOR,
 } from '../anomalies/provenance.ts';
-import { isRead, makeIndeterminate } from '../anomalies/relaxation.ts';
+import { isRead } from '../anomalies/relaxation.ts';
+import { weakenFailedDequeues } from './failed-dequeues.ts';
 import { weakenExceptSurvivors } from './survivors.ts';
 import { cutHistory, findWindow, type Weakening, weakenOutcomes } from './weakening.ts';
 
@@ -70,7 +71,7 @@ export function weakenKey(
   for (const { id, outcome } of operations) if (outcome === 'ok') deadlinesNs.delete(id);
   const failed = allFailed.filter(({ invokeTime }) => invokeTime < weakening.cutNs);
   const key = { recorded, operations, failed, deadlinesNs };
-  return model.structure === 'queue' ? addFailedDequeues(removeSpareDequeues(key)) : key;
+  return model.structure === 'queue' ? addFailedDequeues(removeSpareDequeues(key), weakening) : key;
 }
 
 /**
@@ -95,8 +96,8 @@ function findReissuedValues(
 }
 
 /** The classification has already removed the elements of failed enqueues. */
-function addFailedDequeues(key: WeakenedKey): WeakenedKey {
-  const dequeues = key.failed.filter(({ f }) => f === 'dequeue').map(makeIndeterminate);
+function addFailedDequeues(key: WeakenedKey, { lagEndNs }: Weakening): WeakenedKey {
+  const dequeues = weakenFailedDequeues(key.operations, key.failed, lagEndNs);
   const operations = [...key.operations, ...dequeues].toSorted((a, b) => a.invoke - b.invoke);
   return { ...key, operations, failed: [] };
 }

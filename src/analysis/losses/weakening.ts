@@ -34,7 +34,10 @@ export function hasFlawedWrites({ lost, repeated, appliedDespiteFailure }: Allow
   return lost.length + repeated.length + appliedDespiteFailure.length > 0;
 }
 
-export function mayHaveTakenEffect(failed: Operation, allowed: AllowedFlaws): boolean {
+export function mayHaveTakenEffect(
+  failed: Timed & Pick<Operation, 'key' | 'node'>,
+  allowed: AllowedFlaws,
+): boolean {
   const outages = allowed.outages.filter(({ node }) => node === failed.node);
   return isWithin(allowed.appliedDespiteFailure, failed) && !isWithin(outages, failed);
 }
