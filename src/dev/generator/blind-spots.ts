@@ -1,5 +1,5 @@
 import { type Observation, VISIBLE_DIFFERENCES_MIN } from './observation.ts';
-import type { Setup } from './setups.ts';
+import { type Setup, SLOW_LATENCY_NS } from './setups.ts';
 
 /** A bug that a run may pass, because a correct store could produce the same history. */
 export interface BlindSpot {
@@ -114,20 +114,22 @@ export const BLIND_SPOTS: readonly BlindSpot[] = [
   },
   {
     bug: 'A write is lost.',
-    runs: 'Workloads with deletes, if `failed-write-visible` is declared.',
-    explanation: 'A failed delete may have removed the value.',
+    runs: 'Workloads with deletes, or registers of a slow store, if `failed-write-visible` is declared.',
+    explanation: 'A failed or concurrent write may have replaced the value.',
     covers: (setup) =>
       hasBug(setup, 'lost-writes') &&
-      setup.workload.functions.includes('delete') &&
+      (setup.workload.functions.includes('delete') ||
+        (setup.workload.model.endsWith('register') &&
+          setup.conduct.latencyNs >= SLOW_LATENCY_NS)) &&
       setup.conduct.freedoms.includes('failed-writes'),
   },
   {
-    bug: 'An increment that failed takes effect.',
-    runs: 'The workload `counter`, if `duplicate` is declared.',
-    explanation: 'A repeated increment of the same amount gives the same sum.',
+    bug: 'A request that failed takes effect.',
+    runs: 'The workloads `counter` and `lock`, if `duplicate` is declared.',
+    explanation: 'The repetition of an equal request has the same effect.',
     covers: (setup) =>
       hasBug(setup, 'failed-writes') &&
-      setup.workload.model === 'counter' &&
+      ['counter', 'lock'].includes(setup.workload.name) &&
       setup.conduct.freedoms.includes('repeated-writes'),
   },
 ];
