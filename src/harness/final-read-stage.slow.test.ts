@@ -3,6 +3,8 @@ import { growOnlySet } from '../../workloads/eventual.ts';
 import { listAppend } from '../../workloads/isolation.ts';
 import { lock } from '../../workloads/lock.ts';
 import { queue } from '../../workloads/queue.ts';
+import { register } from '../../workloads/register.ts';
+import { deriveAllowance } from '../contracts/allowance.ts';
 import type { Completion, Invocation } from '../contracts/client.ts';
 import type { Target } from '../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
@@ -290,4 +292,20 @@ test.each([queue, lock])('the final reads of $name skip read-only nodes', async 
 test('a queue that has only read-only nodes in the end does not pass', async () => {
   const run = await runOnPrimary(queue, (node, isFinal) => node === 'n2' && !isFinal);
   expect(sentences(run)).toEqual([expect.stringContaining('no node served the final reads')]);
+});
+
+test('the final reads of invariants wait for a store that may lag', async () => {
+  const findDelayNs = async (hasWeakReads: boolean): Promise<number> => {
+    let delayNs = Infinity;
+    const respond: Respond = (_, { sinceFinalNs }) => {
+      if (sinceFinalNs >= 0) delayNs = Math.min(delayNs, sinceFinalNs);
+      return undefined;
+    };
+    await runWithResponses(respond, {
+      workload: { ...register, check: './workload.mjs' },
+      allowance: deriveAllowance({ hasWeakReads, permissions: [] }),
+    });
+    return delayNs;
+  };
+  expect((await findDelayNs(true)) - (await findDelayNs(false))).toBe(SECOND);
 });
