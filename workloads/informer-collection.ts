@@ -2,6 +2,7 @@ import type { Json } from '../checker/index.ts';
 import type { Completion, Invocation } from '../src/contracts/client.ts';
 import type { NextOperationRequest } from '../src/contracts/workload.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
+import { ObjectOperationChooser } from './generator/object-races.ts';
 import { type ObjectAtRevision, type ObjectCache, updateCache } from './kubernetes.ts';
 
 export type InformerEventCounts = {
@@ -28,8 +29,8 @@ export interface CollectionOptions {
   readonly counts: InformerEventCounts;
 }
 
-/** The fractions of all operations. The remainder are writes. */
-const OPERATION_FRACTIONS = { list: 0.1, watch: 0.25 };
+/** The fractions of all operations. */
+const OPERATION_FRACTIONS = { list: 0.1, watch: 0.25, write: 0.65 };
 /** The fractions of writes that use a possibly stale cache, and that delete. */
 const WRITE_VARIANT_PROBABILITIES = { cached: 0.2, deleting: 0.25 };
 const INFORMERS_MAX = 6;
@@ -59,7 +60,11 @@ interface PendingOperation {
   readonly isUnderFault?: boolean;
 }
 
-type ListResult = { readonly revision: number; readonly objects: readonly ObjectAtRevision[] };
+type ListResult = {
+  readonly revision: number;
+  readonly objects: readonly ObjectAtRevision[];
+  readonly cached?: boolean;
+};
 type WatchResult = {
   readonly events: readonly (ObjectAtRevision | { readonly bookmark: number })[];
   /** True for the first result of a connection. */
@@ -76,6 +81,7 @@ type WatchResult = {
 export class WatchedCollection {
   readonly #options: CollectionOptions;
   readonly #names: readonly string[];
+  readonly #chooser: ObjectOperationChooser<keyof typeof OPERATION_FRACTIONS>;
   readonly #informers = new Set<Informer>();
   readonly #pending = new Map<number, PendingOperation>();
   /** The newest versions that any client has seen. */
@@ -85,10 +91,13 @@ export class WatchedCollection {
   #last = 0;
   #drawn = 0;
   #started = 0;
+  /** True if the latest consistent list lacked a known change, which a watch would await in vain. */
+  #mayHaveLostChanges = false;
 
   constructor(options: CollectionOptions) {
     this.#options = options;
     this.#names = Array.from({ length: options.size }, (_, i) => `item-${i}`);
+    this.#chooser = new ObjectOperationChooser(OPERATION_FRACTIONS, this.#names, options.random);
   }
 
   get isFull(): boolean {
@@ -97,15 +106,15 @@ export class WatchedCollection {
 
   draw(request: NextOperationRequest): Invocation {
     const { key, random } = this.#options;
-    const { list, watch } = OPERATION_FRACTIONS;
-    const { client, process } = request;
-    const drawn = random.float();
+    const { client, process, pair } = request;
+    const { kind, contested } = this.#chooser.choose(pair);
     this.#drawn++;
-    const wantsWatch = drawn >= list && drawn < list + watch;
+    const wantsWatch = kind === 'watch';
     const watching = wantsWatch ? this.drawWatch(request) : undefined;
     if (watching !== undefined) return watching;
     this.#pending.set(process, { client, newest: this.#last });
-    if (drawn < list || (wantsWatch && this.#canStartInformer(client)))
+    if (contested !== undefined) return { ...this.#drawWrite(this.#newest, contested), key };
+    if (kind === 'list' || (wantsWatch && this.#canStartInformer(client)))
       return { f: 'list', key, value: random.float() < 0.5 ? null : { limit: PAGE_SIZE } };
     const own = this.#informers.values().find((one) => one.client === client);
     const isCached = own !== undefined && random.float() < WRITE_VARIANT_PROBABILITIES.cached;
@@ -167,7 +176,11 @@ export class WatchedCollection {
     return informers.length < INFORMERS_MAX && informers.every((one) => one.client !== client);
   }
 
-  #recordList({ client, newest }: PendingOperation, { revision, objects }: ListResult): void {
+  #recordList(
+    { client, newest }: PendingOperation,
+    { revision, objects, cached = false }: ListResult,
+  ): void {
+    this.#mayHaveLostChanges = !cached && revision < newest;
     if (revision < newest) this.#options.counts.staleLists++;
     const absent = this.#names.filter((name) => objects.every((one) => one.name !== name));
     updateCache(
@@ -190,7 +203,8 @@ export class WatchedCollection {
     const isSilent =
       completion.type === 'fail' ? completion.isStalled === true : result !== undefined;
     if (informer.revision >= pending.newest) counts.currentWatches++;
-    else if (isSilent && !isExpired && pending.isUnderFault !== true) counts.stalledWatches++;
+    else if (isSilent && !isExpired && pending.isUnderFault !== true && !this.#mayHaveLostChanges)
+      counts.stalledWatches++;
     informer.isWatching = false;
     informer.failures = informer.revision > before ? 0 : informer.failures + 1;
     // A silent watch gets a second operation, in which a bookmark may reveal a lost event.
@@ -220,9 +234,8 @@ export class WatchedCollection {
     }
   }
 
-  #drawWrite(cache: ObjectCache): Invocation {
+  #drawWrite(cache: ObjectCache, name = this.#options.random.pick(this.#names)): Invocation {
     const { random } = this.#options;
-    const name = random.pick(this.#names);
     const { mod = 0, value: known = null } = cache.get(name) ?? {};
     const value: Json = this.#drawn;
     if (known === null) return { f: 'create', value: { name, value } };

@@ -119,6 +119,7 @@ class InformerGenerator implements Generator {
 
   /** The informers of a full collection come first, so that they all process its last events. */
   next(request: NextOperationRequest): GeneratorDecision {
+    if (request.pair?.isRace === true) return this.#rotation.next(request);
     for (const collection of this.#collections.values()) {
       const watch = collection.isFull ? collection.drawWatch(request) : undefined;
       if (watch !== undefined) return invokeInstruction(watch);

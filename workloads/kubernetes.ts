@@ -8,6 +8,7 @@ import type {
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
 import { invokeInstruction } from './generator/base.ts';
+import { ObjectOperationChooser } from './generator/object-races.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, makeIndependentKeyGenerator } from './keys.ts';
 import { settingValue } from './settings.ts';
@@ -32,10 +33,8 @@ export const OPS_PER_NAMESPACE_MAX = 200;
 /** The time to live of leases that expire. etcd grants no less with its default election timeout. */
 const LEASE_TTL_SECONDS = 2;
 
-/** The fractions of all operations. The remainder are writes. */
-const OPERATION_FRACTIONS = { list: 0.1, lease: 0.12, watch: 0.25 };
-/** The fraction of watches that start at the oldest revision that the store may still have. */
-const REWIND_PROBABILITY = 0.15;
+/** The fractions of all operations. A rewind is a watch from the oldest revision that the store may still have. */
+const OPERATION_FRACTIONS = { list: 0.1, lease: 0.12, watch: 0.25, write: 0.4925, rewind: 0.0375 };
 /** The fractions of writes that use a possibly stale cache, delete, or attach a lease. */
 const WRITE_VARIANT_PROBABILITIES = { cached: 0.3, deleting: 0.25, leased: 0.6 };
 
@@ -127,6 +126,7 @@ class NamespaceOperationSource implements OperationSource {
   readonly #key: string;
   readonly #names: readonly string[];
   readonly #random: SeededRandomGenerator;
+  readonly #chooser: ObjectOperationChooser<keyof typeof OPERATION_FRACTIONS>;
   /** The informer of each client: its cache and the revision that it has reached. */
   readonly #informers = new Map<number, { revision: number; readonly cache: ObjectCache }>();
   /** The client of each process that has a pending operation. */
@@ -146,11 +146,17 @@ class NamespaceOperationSource implements OperationSource {
     this.#key = key;
     this.#names = names;
     this.#random = random;
+    this.#chooser = new ObjectOperationChooser(OPERATION_FRACTIONS, names, random);
   }
 
-  next({ client, process }: NextOperationRequest): GeneratorDecision {
+  next({ client, process, pair }: NextOperationRequest): GeneratorDecision {
     this.#clientByProcess.set(process, client);
-    return invokeInstruction({ ...this.#drawOperation(client), key: this.#key });
+    const { kind, contested } = this.#chooser.choose(pair);
+    const operation =
+      contested === undefined
+        ? this.#drawOperation(client, kind)
+        : this.#drawWriteOperation(this.#newest, contested);
+    return invokeInstruction({ ...operation, key: this.#key });
   }
 
   /** Returns a watch over all known changes, if there are any. */
@@ -200,16 +206,14 @@ class NamespaceOperationSource implements OperationSource {
     }
   }
 
-  #drawOperation(client: number): Invocation {
+  #drawOperation(client: number, kind: keyof typeof OPERATION_FRACTIONS): Invocation {
     const informer = this.#informers.get(client);
-    const { list, lease, watch } = OPERATION_FRACTIONS;
-    const drawn = this.#random.float();
-    const mayRewind = !this.#compaction.isWatched || drawn > 1 - watch * REWIND_PROBABILITY;
+    const mayRewind = !this.#compaction.isWatched || kind === 'rewind';
     const rewound = mayRewind ? this.#rewind() : undefined;
     if (rewound !== undefined) return rewound;
-    if (drawn < list) return { f: 'list', value: null };
-    if (drawn < list + lease) return this.#drawLeaseOperation();
-    if (drawn < list + lease + watch) {
+    if (kind === 'list') return { f: 'list', value: null };
+    if (kind === 'lease') return this.#drawLeaseOperation();
+    if (kind === 'watch') {
       if (informer === undefined) return { f: 'list', value: null };
       // A watch waits for an event, so there must be one.
       const value = { after: informer.revision, until: this.#last };
@@ -238,8 +242,7 @@ class NamespaceOperationSource implements OperationSource {
     return { f: 'revoke', value: lasting.lease };
   }
 
-  #drawWriteOperation(cache: ObjectCache): Invocation {
-    const name = this.#random.pick(this.#names);
+  #drawWriteOperation(cache: ObjectCache, name = this.#random.pick(this.#names)): Invocation {
     const { mod = 0, value: known = null } = cache.get(name) ?? {};
     if (known !== null && this.#random.float() < WRITE_VARIANT_PROBABILITIES.deleting) {
       return { f: 'delete', value: { name, mod } };

@@ -4,6 +4,7 @@ import type {
   GeneratorDecision,
   NextOperationRequest,
   OperationSource,
+  PairRole,
   Workload,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
@@ -89,13 +90,15 @@ class Election implements OperationSource {
   readonly #candidates = new Map<number, Candidate>();
   readonly #candidateByProcess = new Map<number, Candidate>();
   #updates = 0;
+  /** The record in the latest response to any candidate. */
+  #latest: Json = null;
 
   constructor(key: string, context: ElectionContext) {
     this.#key = key;
     this.#context = context;
   }
 
-  next({ client, process, nowNs }: NextOperationRequest): GeneratorDecision {
+  next({ client, process, nowNs, pair }: NextOperationRequest): GeneratorDecision {
     const { leaseNs, random } = this.#context;
     this.#context.nowNs = nowNs;
     const initial = {
@@ -107,14 +110,26 @@ class Election implements OperationSource {
     };
     const candidate = this.#candidates.get(client) ?? initial;
     this.#candidates.set(client, candidate);
+    if (pair?.isRace === true) return this.#race(candidate, process, pair);
     this.#candidateByProcess.set(process, candidate);
     const { name, record, sinceNs, mustRead } = candidate;
     const holder = holderOf(record);
     const mayUpdate = holder === name || holder === VACANT || nowNs - sinceNs >= leaseNs;
     if (mustRead || !mayUpdate) return invokeInstruction(readInvocation(this.#key));
-    const isRelease = holder === name && random.float() < RELEASE_PROBABILITY;
+    return this.#update(candidate, record, holder === name && random.float() < RELEASE_PROBABILITY);
+  }
+
+  /** Two candidates acquire a vacant Lease at once, or the holder's release meets its own renewal. */
+  #race(own: Candidate, process: number, { isSecond }: PairRole): GeneratorDecision {
+    const holder = this.#candidates.values().find(({ name }) => name === holderOf(this.#latest));
+    this.#candidateByProcess.set(process, holder ?? own);
+    const isRelease = holder !== undefined && isSecond;
+    return this.#update(holder ?? own, this.#latest, isRelease);
+  }
+
+  #update(candidate: Candidate, record: Json, isRelease: boolean): GeneratorDecision {
     if (isRelease) candidate.actsUntilNs = 0;
-    const next = `${isRelease ? VACANT : name}/${++this.#updates}`;
+    const next = `${isRelease ? VACANT : candidate.name}/${++this.#updates}`;
     return invokeInstruction({ f: 'cas', key: this.#key, value: [record, next] });
   }
 
@@ -127,6 +142,7 @@ class Election implements OperationSource {
     const { nowNs, leaseNs, counts } = this.#context;
     const [from = null, to = null] = f === 'cas' ? (value as readonly Json[]) : [];
     const record = f === 'cas' ? to : completion.value;
+    this.#latest = record;
     if (record !== candidate.record) [candidate.record, candidate.sinceNs] = [record, nowNs];
     if (holderOf(record) !== candidate.name) candidate.actsUntilNs = 0;
     else if (f === 'cas') {
