@@ -387,7 +387,8 @@ export class LostWriteProber {
       memoryBytesMax: CHECKER_SEARCH_BYTES_MAX,
     };
     for (const [key, reads] of byKey) {
-      const [first] = reads;
+      // The watch of a namespace does not show whether its node has caught up.
+      const first = reads.find(({ invocation }) => invocation.f === 'list') ?? reads[0];
       if (signal.aborted || first === undefined) break;
       const known = this.#missing.get(key);
       const read = known?.read ?? this.#narrowRead(first.invocation, key);

@@ -43,7 +43,7 @@ export class MissedWriteDetector implements WriteLog {
     if (key === undefined || operation.completion.type === 'fail') return;
     if (isRead({ f, input: value })) {
       if (operation.completion.type !== 'ok') return;
-      if (f === 'read' || f === 'get') this.#lastReads.set(key, operation);
+      if (f !== 'watch' && f !== 'txn') this.#lastReads.set(key, operation);
       this.#observedValuesOf(key).recordRead(f, operation.completion.value, operation.completedNs);
       return;
     }
@@ -97,6 +97,10 @@ export class MissedWriteDetector implements WriteLog {
     const missesWrite = (read: Operation): boolean =>
       findWritesMissedByRead(read, mutations, this.#model).length > 0;
     if (this.#isRegister) return Promise.resolve(operations.every(missesWrite));
+    if (this.#model.name === 'kubernetes') {
+      const lists = operations.filter(({ f }) => f === 'list');
+      return Promise.resolve(lists.length > 0 && lists.every(missesWrite));
+    }
     if (operations.every(({ output }) => observed.exceedsCounterValue(output)))
       return Promise.resolve(true);
     return doAllReadsMissWrites(operations, mutations, this.#model, limits);

@@ -5,6 +5,7 @@ import { doAllReadsMissWrites, selectConclusiveFinalReads } from './convergence.
 import { findCounterViolations } from './counters.ts';
 import { findLockViolations } from './locks.ts';
 import { findWritesMissedByAll } from './missed-writes.ts';
+import { classifyNamespace } from './namespaces.ts';
 import { confirmObservedWrites } from './observed-values.ts';
 import {
   findDuplicateAppends,
@@ -50,7 +51,7 @@ const ANOMALY_RULES_BY_MODEL: ReadonlyMap<string, readonly ClassificationRule[]>
 ]);
 
 export function hasClassificationRules({ name }: Model): boolean {
-  return ANOMALY_RULES_BY_MODEL.has(name);
+  return name === 'kubernetes' || ANOMALY_RULES_BY_MODEL.has(name);
 }
 
 /** Maps `lagging-register` to the `cas-register` that it relaxes, whose rules classify it. */
@@ -72,6 +73,7 @@ export async function classifyKeyViolations(
   limits: SearchLimits,
 ): Promise<void> {
   const { model } = evidence;
+  if (model.name === 'kubernetes') return classifyNamespace(operations, evidence, limits);
   const rules = ANOMALY_RULES_BY_MODEL.get(model.name);
   if (rules === undefined)
     return evidence.addUnattributedViolation('other', null, 'is not linearizable');

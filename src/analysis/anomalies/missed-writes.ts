@@ -1,5 +1,5 @@
 import type { Json, Model, Operation } from '../../../checker/index.ts';
-import { asArrayOrEmpty, canonicalJson } from '../../../checker/internal.ts';
+import { asArrayOrEmpty, asObjectOrEmpty, canonicalJson } from '../../../checker/internal.ts';
 import { confirmObservedWrites } from './observed-values.ts';
 
 const ADDITIVE_OPERATIONS: ReadonlySet<string> = new Set(['add', 'append']);
@@ -31,6 +31,7 @@ export function findWritesMissedByRead(
 ): readonly Operation[] {
   const { output } = read;
   const due = mutations.filter((each) => each.applied && each.return < read.invoke);
+  if (model.name === 'kubernetes') return due.filter((each) => isNewerThanList(each, output));
   if (model.name === 'counter') {
     // All increments of one counter have the same sign.
     let sum = 0;
@@ -71,4 +72,16 @@ export function findWritesMissedByRead(
       (each.invoke > writtenBy || replacesValue(each)) &&
       (each.f === 'append' ? !isPart(each.input) : model.overwrite?.(each)?.produces !== undefined),
   );
+}
+
+/** The model allows a list from a cache to lag. A deletion without a revision is missed if its version remains. */
+function isNewerThanList({ f, input, output }: Operation, list: Json): boolean {
+  const { revision, objects = null, cached } = asObjectOrEmpty(list);
+  if (cached === true) return false;
+  if (f !== 'delete' || output !== null)
+    return Number(asObjectOrEmpty(output)['revision']) > Number(revision);
+  const { name, mod } = asObjectOrEmpty(input);
+  return asArrayOrEmpty(objects)
+    .map(asObjectOrEmpty)
+    .some((one) => one['name'] === name && one['mod'] === mod);
 }

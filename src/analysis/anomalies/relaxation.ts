@@ -17,7 +17,7 @@ export interface SearchLimits {
 const SEARCH_TIMEOUT_NS_MIN = 5 * SECOND;
 const TIMEOUT_NS_PER_OPERATION = MILLISECOND / 10;
 
-const READ_ONLY_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get', 'watch']);
+const READ_ONLY_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get', 'watch', 'list']);
 
 /** Whether the operation is read-only. A failed compare-and-set does not count as a read. */
 export function isRead({ f, input }: Pick<Operation, 'f' | 'input'>): boolean {

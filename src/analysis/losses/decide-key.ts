@@ -7,6 +7,7 @@ import {
   type SearchLimits,
 } from '../anomalies/relaxation.ts';
 import type { WeakenedKey } from './weakened-key.ts';
+import { isNamespaceModel } from './weakened-namespace.ts';
 import { listWeakenedSteps, mayLag, type WeakenedStep } from './weakened-steps.ts';
 import {
   type AllowedFlaws,
@@ -43,7 +44,7 @@ export async function decideWeakenedKey(
   if (witness !== undefined && witness !== false && keepsDeadlines(witness, key)) return {};
   // The classification of a refuted key allows the stale reads. It also removes the lost and repeated
   // elements of a collection, for which the general search is too slow.
-  const needsSteps = hasFlawedWrites(allowed) && !isCollection(model);
+  const needsSteps = hasFlawedWrites(allowed) && !isCollection(model) && !isNamespaceModel(model);
   if (witness === false && !needsSteps) return { isRefuted: true };
   const hasWindows = key.deadlinesNs.size > 0;
   if (!needsSteps && !hasWindows) return undefined;

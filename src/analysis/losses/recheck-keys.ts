@@ -107,6 +107,7 @@ function* listWeakenedKeys(
         failed.get(key) ?? [],
         model,
         weakening,
+        allowed,
       );
   }
 }
