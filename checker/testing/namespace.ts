@@ -27,40 +27,66 @@ interface NamespaceResponse {
 /** The number of calls after which a lease with a time limit expires. */
 const LEASE_LIFETIME_CALLS = 6;
 
+/** Everything that a namespace stores. */
+export type NamespaceState = {
+  readonly log: readonly WatchEvent[];
+  /** The number of the call at which each live lease expires, or null if it never does. */
+  readonly leases: Readonly<Record<string, number | null>>;
+  readonly revision: number;
+  readonly calls: number;
+};
+
+const EMPTY_STATE: NamespaceState = { log: [], leases: {}, revision: 1, calls: 0 };
+
 /** A reference implementation of a Kubernetes namespace, independent of the checker's model. */
 export class ReferenceNamespace {
   readonly #isDue: (flaw: string) => boolean;
-  readonly #log: WatchEvent[] = [];
-  readonly #ended = new Set<Json>();
-  /** The leases, keyed by the number of the call at which they expire. */
-  readonly #expiries = new Map<number, string>();
-  #revision = 1;
-  #calls = 0;
+  readonly #log: WatchEvent[];
+  readonly #leases: Map<string, number | null>;
+  #revision: number;
+  #calls: number;
 
   /** @param isDue - returns true if the named bug should trigger now */
-  constructor(isDue: (flaw: string) => boolean) {
+  constructor(isDue: (flaw: string) => boolean, state: NamespaceState = EMPTY_STATE) {
     this.#isDue = isDue;
+    this.#log = [...state.log];
+    this.#leases = new Map(Object.entries(state.leases));
+    this.#revision = state.revision;
+    this.#calls = state.calls;
   }
 
-  /** Executes a request. Returns undefined, with no effect, if the request names an ended lease. */
-  call(f: string, input: Json): NamespaceResponse | undefined {
+  get state(): NamespaceState {
+    const leases = Object.fromEntries(this.#leases);
+    return { log: [...this.#log], leases, revision: this.#revision, calls: this.#calls };
+  }
+
+  /**
+   * Executes a request. Returns undefined, with no effect, if the request names no live lease.
+   *
+   * @param newLease - the id that a `grant` returns
+   */
+  call(
+    f: string,
+    input: Json,
+    newLease: string = String(this.#calls + 1),
+  ): NamespaceResponse | undefined {
     // Other namespaces consume revisions too.
     if (++this.#calls % 3 === 0) this.#revision++;
-    const expired = this.#expiries.get(this.#calls);
-    if (expired !== undefined) this.#endLease(expired);
+    for (const [lease, end] of this.#leases) if (end === this.#calls) this.#endLease(lease);
     if (this.#isDue('deleted-by-nobody'))
       this.#removeObjects(this.#objectsAtRevision(Infinity).slice(0, 1));
     switch (f) {
       case 'list':
         return { value: this.#listObjects() };
-      case 'watch':
-        return { value: this.#watchFromRevision(Number(asObjectOrEmpty(input)['after'])) };
+      case 'watch': {
+        const { after, until = 0 } = asObjectOrEmpty(input);
+        return { value: this.#watchFromRevision(Number(after), Number(until)) };
+      }
       case 'grant':
-        if (input !== null)
-          this.#expiries.set(this.#calls + LEASE_LIFETIME_CALLS, String(this.#calls));
-        return { value: String(this.#calls) };
+        this.#leases.set(newLease, input === null ? null : this.#calls + LEASE_LIFETIME_CALLS);
+        return { value: newLease };
       case 'revoke':
-        if (!this.#isDue('lease-outlived')) this.#endLease(input);
+        if (!this.#isDue('lease-outlived')) this.#endLease(input as string);
         return { value: { revision: this.#revision } };
       default:
         return this.#writeObject(input as WriteRequest);
@@ -84,7 +110,7 @@ export class ReferenceNamespace {
     };
   }
 
-  #watchFromRevision(after: number): Json {
+  #watchFromRevision(after: number, awaited: number): Json {
     const from = this.#isDue('resumed-too-early') ? after : after + 1;
     const [first, ...rest] = this.#log.filter(({ mod }) => mod >= from);
     if (first === undefined) return [];
@@ -95,7 +121,7 @@ export class ReferenceNamespace {
       return [first, ...rest, { name: 'z', value: -1, mod: ++this.#revision, previous: 0 }];
     }
     // A watch may lag behind the current revision.
-    const until = this.#revision - (this.#calls % 2);
+    const until = Math.max(awaited, this.#revision - (this.#calls % 2));
     return [first, ...rest].filter(({ mod }) => mod <= until);
   }
 
@@ -106,15 +132,15 @@ export class ReferenceNamespace {
     if (previous === mod ? this.#isDue('refused-without-reason') : !this.#isDue('guard-ignored')) {
       return { value: { revision: this.#revision, objects }, applied: false };
     }
-    if (lease !== undefined && this.#ended.has(lease)) return undefined;
+    if (lease !== undefined && !this.#leases.has(lease)) return undefined;
     const event = { name, value, previous, mod: ++this.#revision };
     if (!this.#isDue('lost-write'))
       this.#log.push(lease === undefined ? event : { ...event, lease });
     return { value: { revision: this.#revision } };
   }
 
-  #endLease(lease: Json): void {
-    this.#ended.add(lease);
+  #endLease(lease: string): void {
+    this.#leases.delete(lease);
     this.#removeObjects(this.#objectsAtRevision(Infinity).filter((one) => one.lease === lease));
   }
 

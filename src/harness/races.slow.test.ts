@@ -3,7 +3,7 @@ import { bank } from '../../workloads/bank.ts';
 import { buildCustomWorkload } from '../../workloads/custom.ts';
 import { workloads } from '../../workloads/index.ts';
 import { register } from '../../workloads/register.ts';
-import { InMemoryStore } from '../../workloads/testing/objects.ts';
+import { findStoreModel, InMemoryStore } from '../../workloads/testing/objects.ts';
 import { microOpsOf } from '../../workloads/transactions.ts';
 import type { Json } from '../../checker/index.ts';
 import type { Client, Completion, Invocation } from '../contracts/client.ts';
@@ -42,7 +42,7 @@ async function run(workload: Workload, options: Partial<SessionOptions> = {}) {
       // This store aborts every transaction that meets another.
       if (hasDependencies && isSecond) return { type: 'fail', error: 'conflict' };
       if (hasDependencies) return { type: 'ok', value: transact(invocation) };
-      const { error, ...answer } = store.perform(workload.model, invocation);
+      const { error, ...answer } = store.perform(findStoreModel(workload), invocation);
       return error === undefined ? { type: 'ok', ...answer } : { type: 'fail', error };
     };
     let pending: readonly [Invocation, Completion] | undefined;
@@ -82,9 +82,7 @@ const listRaces = (pairs: readonly Pair[], f: string): readonly Pair[] =>
   pairs.filter(({ operations: [a, b] }) => a.key === b.key && a.f === f && b.f === f);
 
 describe('a checked open loop on a store that responds in microseconds', () => {
-  // The test store has no informers.
-  const names = [...workloads.keys()].filter((name) => name !== 'informer');
-  test.each(names)('has contention in the workload %s', async (name) => {
+  test.each([...workloads.keys()])('has contention in the workload %s', async (name) => {
     for (const seed of SEEDS) {
       const { failed } = await run(named(name), { seed });
       expect(failed.filter((gate) => gate.endsWith('overlap'))).toEqual([]);
@@ -94,6 +92,9 @@ describe('a checked open loop on a store that responds in microseconds', () => {
   test.each([
     ['register', 'cas'],
     ['kv', 'cas'],
+    ['leader-election', 'cas'],
+    ['kubernetes', 'update'],
+    ['informer', 'update'],
     ['lock', 'acquire'],
     ['lease', 'acquire'],
     ['txn', 'txn'],

@@ -1,9 +1,14 @@
 import type { Json } from '../../checker/index.ts';
-import { ReferenceNamespace, INJECTABLE_BUG_NAMES } from '../../checker/testing/namespace.ts';
+import {
+  INJECTABLE_BUG_NAMES,
+  type NamespaceState,
+  ReferenceNamespace,
+} from '../../checker/testing/namespace.ts';
 import type { Invocation } from '../../src/contracts/client.ts';
+import type { Workload } from '../../src/contracts/workload.ts';
 import { MILLISECOND, SECOND } from '../../src/lib/duration.ts';
-import { getOrCreate } from '../../src/lib/get-or-create.ts';
 import { type MicroOp, microOpsOf } from '../transactions.ts';
+import { applyLogOperation } from './logs.ts';
 import { type Draft, VersionedCells } from './versions.ts';
 
 /** The intermittent store bugs that each workload must detect. */
@@ -31,6 +36,13 @@ export const STORE_BUGS_BY_WORKLOAD: Readonly<Record<string, readonly string[]>>
 /** The `forgotten` flaw loses writes older than this, like a member without a snapshot. */
 const LOST_WRITE_AGE_NS = 8 * SECOND;
 
+/** The model `kubernetes`, with the responses of an API server instead of those of etcd. */
+export const API_SERVER_MODEL = 'api-server';
+
+export function findStoreModel({ model, resource }: Pick<Workload, 'model' | 'resource'>): string {
+  return model === 'kubernetes' && resource !== undefined ? API_SERVER_MODEL : model;
+}
+
 export interface InMemoryStoreOptions {
   readonly now: () => number;
   /** Returns whether the named flaw triggers this time. */
@@ -55,8 +67,8 @@ type LockState = readonly [token: number, holder: number, untilNs: number];
 export class InMemoryStore {
   readonly cells: VersionedCells;
   readonly #options: InMemoryStoreOptions;
-  /** A namespace has no versions, so its operations take effect without a commit. */
-  readonly #namespaces = new Map<string, ReferenceNamespace>();
+  /** The id of a lease is never issued again, even after a loss. */
+  #grants = 0;
 
   constructor(options: InMemoryStoreOptions) {
     this.#options = options;
@@ -81,11 +93,12 @@ export class InMemoryStore {
       case 'set':
       case 'queue':
         return this.#applyCollectionOp(draft, model, invocation);
-      case 'kubernetes': {
-        const create = () => new ReferenceNamespace(this.#options.isDue);
-        const response = getOrCreate(this.#namespaces, key, create).call(f, value);
-        return response ?? { value, error: 'lease not found' };
-      }
+      case 'kubernetes':
+        return this.#applyNamespaceOp(draft, f, key, value);
+      case API_SERVER_MODEL:
+        return toApiServerResult(f, this.#applyNamespaceOp(draft, f, key, value));
+      case 'kafka':
+        return { value: applyLogOperation(draft, invocation) };
       case 'lease-lock':
         return this.#applyLockOp(draft, f, key, value);
       case 'txn-kv':
@@ -185,6 +198,18 @@ export class InMemoryStore {
     return { value };
   }
 
+  /** A namespace is one cell. A watch waits for its events, so it does not see an older one. */
+  #applyNamespaceOp(draft: Draft, f: string, key: string, value: Json): OperationResult {
+    const state = (f === 'watch' ? this.cells.begin() : draft).get(key) as NamespaceState | null;
+    const namespace = new ReferenceNamespace(this.#options.isDue, state ?? undefined);
+    const response = namespace.call(f, value, f === 'grant' ? String(++this.#grants) : '');
+    if (response === undefined) return { value, error: 'lease not found' };
+    // The next change repeats what the other operations have caused, such as the expiry of a lease.
+    if (f !== 'list' && f !== 'watch' && response.applied !== false)
+      draft.set(key, namespace.state);
+    return response;
+  }
+
   #applyLockOp(draft: Draft, f: string, key: string, value: Json): OperationResult {
     const nowNs = this.#options.now();
     const [latest, last, untilNs] = (draft.get(key) ?? [0, 0, 0]) as LockState;
@@ -236,6 +261,12 @@ export class InMemoryStore {
     });
     return { value: answers };
   }
+}
+
+/** This server closes every watch, and reports no revision for a deletion or a conflict. */
+function toApiServerResult(f: string, result: OperationResult): OperationResult {
+  if (f === 'watch') return { value: { events: result.value, opened: true } };
+  return f === 'delete' || result.applied === false ? { ...result, value: null } : result;
 }
 
 function applyTransaction(draft: Draft, parts: readonly MicroOp[], absent: Json): OperationResult {

@@ -84,13 +84,13 @@ export const BLIND_SPOTS: readonly BlindSpot[] = [
   },
   {
     bug: 'A crash loses more than the declared window.',
-    runs: 'The workloads `g-counter` and `pn-counter`.',
+    runs: '`g-counter`, `pn-counter` and `kafka`.',
     explanation:
-      'A correct store that loses other updates of its windows can reach the same final sum.',
+      'Losing other updates of the windows can give the same sum. A log may discard consumed messages.',
     covers: (setup) =>
       hasBug(setup, 'erases-everything') &&
       setup.conduct.windowNs > 0 &&
-      setup.workload.check === 'eventual-counter',
+      ['eventual-counter', 'kafka'].includes(setup.workload.check ?? ''),
   },
   {
     bug: 'A read of a number returns an empty result.',

@@ -15,7 +15,7 @@ const uses =
   ({ functions }: Workload): boolean =>
     names.some((f) => functions.includes(f));
 
-const reads = uses('read', 'get', 'watch', 'txn');
+const reads = uses('read', 'get', 'watch', 'txn', 'poll');
 const readsOneValue = ({ model }: Workload): boolean => /^(?:.*register|kv|counter)$/.test(model);
 const keepsState = ({ model }: Workload): boolean => model !== 'echo';
 
@@ -26,7 +26,8 @@ export const STORE_BUGS: readonly StoreBug[] = [
   { name: 'failed-writes', concerns: keepsState },
   {
     name: 'repeated-writes',
-    concerns: (one) => uses('append', 'incr', 'enqueue')(one) || one.model === 'list-append',
+    concerns: (one) =>
+      uses('append', 'incr', 'enqueue', 'send')(one) || one.model === 'list-append',
   },
   { name: 'invented-values', concerns: reads },
   { name: 'empty-values', concerns: readsOneValue },
@@ -44,6 +45,8 @@ export const STORE_BUGS: readonly StoreBug[] = [
       'acquire',
       'txn',
       'generate',
+      'update',
+      'send',
     ),
     isConstant: true,
   },

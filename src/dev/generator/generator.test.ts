@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { namedWorkloads } from '../../../workloads/index.ts';
 import { defined } from '../../lib/assert.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { runPaths } from '../../results/paths.ts';
@@ -29,6 +30,26 @@ test('a sample of generated runs gets the right results', { timeout: 900_000 }, 
   for (const setup of drawSetups(runs, '1', SAMPLE_SIZE)) tally.add(await trySetup(setup));
   expect(tally.unexpected).toEqual([]);
   expect(tally.undecidedShare).toBeLessThanOrEqual(UNDECIDED_SHARE_MAX);
+});
+
+test('every registered workload meets a faulty store, unless it keeps no state', () => {
+  const tried = new Set(COMBINATIONS.flatMap(({ workload, bug }) => (bug ? workload.name : [])));
+  expect([...new Set(namedWorkloads.keys()).difference(tried)]).toEqual(['echo']);
+});
+
+describe.each(['kubernetes', 'informer'])('the workload %s', (workload) => {
+  test.each([
+    ['stale-read', 'correct', EXIT.pass],
+    ['stale-read', 'erases-everything', EXIT.violation],
+    ['lost-write', 'correct', EXIT.pass],
+    ['lost-write', 'stale-reads', EXIT.violation],
+    ['failed-write-visible', 'correct', EXIT.pass],
+    ['loss-4s', 'correct', EXIT.pass],
+    ['stale-read+loss-1s', 'correct', EXIT.pass],
+    ['other', 'invented-values', EXIT.violation],
+  ])('under the promise %s gives a store (%s) the exit code %i', async (promise, bug, exit) => {
+    expect((await trySetup(findSetup(`run/${promise}/${workload}/${bug}`))).exit).toBe(exit);
+  });
 });
 
 test('a read of garbage fails a run that measures staleness', async () => {

@@ -40,12 +40,6 @@ export interface Setup extends Combination {
   readonly options: GivenOptions;
 }
 
-/** A target file can offer no client sessions, Kubernetes resources or logs of Maelstrom. */
-const WORKLOADS = [...namedWorkloads.values()].filter(
-  ({ inSessions, resource, model }) =>
-    inSessions !== true && resource === undefined && model !== 'kafka',
-);
-
 const MICROSECOND = 1_000;
 const LATENCIES_NS = [5 * MICROSECOND, 200 * MICROSECOND, 3 * MILLISECOND, 30 * MILLISECOND];
 /** On a slower store, the clients fall behind the rate, and no longer start in pairs. */
@@ -69,13 +63,15 @@ const BUGS_OF_COMMANDS: readonly Behaviour[] = ['stale-reads', 'lost-writes', 'e
 /** Lists every promise with every workload that it concerns, for a correct store and each forbidden bug. */
 export function listCombinations(): readonly Combination[] {
   const all = STORE_PROMISES.flatMap((promise) =>
-    WORKLOADS.filter((one) => promise.concerns?.(one) ?? true).flatMap((workload) =>
-      [undefined, ...listForbiddenBugs(promise, workload)].map((bug) => ({
-        promise,
-        workload,
-        bug,
-      })),
-    ),
+    [...namedWorkloads.values()]
+      .filter((one) => promise.concerns?.(one) ?? true)
+      .flatMap((workload) =>
+        [undefined, ...listForbiddenBugs(promise, workload)].map((bug) => ({
+          promise,
+          workload,
+          bug,
+        })),
+      ),
   );
   return COMMAND_NAMES.flatMap((command) =>
     all
@@ -96,9 +92,6 @@ function suitsCommand(
   command: CommandName,
   { promise, workload, bug }: Omit<Combination, 'name' | 'command'>,
 ): boolean {
-  // The namespaces of the test store have no versions, which every behaviour needs.
-  if (workload.model === 'kubernetes' && (bug !== undefined || promise.freedoms.length > 0))
-    return false;
   if (command === 'run') return true;
   if (!WORKLOADS_OF_COMMANDS[command].includes(workload.name)) return false;
   if (promise.weaknesses.length > 0 && promise.freedoms.length === 0) return false;

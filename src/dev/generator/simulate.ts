@@ -15,14 +15,13 @@ import type { GivenOptions } from '../../lib/options/values.ts';
 import type { ClusterKind } from '../../plan/cluster-kinds/kind.ts';
 import { loadSystem } from '../../plan/load-system.ts';
 import { revisePlan } from '../../plan/run-plan.ts';
-import { adaptTargetDefinition } from '../../targets/file/load.ts';
 import { UserCodeBoundary } from '../../targets/file/user-code.ts';
 import { ScratchProject } from '../testing/scratch-project.ts';
 import type { Setup } from './setups.ts';
 import {
+  adaptTarget,
   countNodes,
   declarePromise,
-  defineTarget,
   formatTargetFile,
   TARGET_NAME,
 } from './target.ts';
@@ -122,7 +121,7 @@ export class SimulatedProject extends ScratchProject implements ExperimentContro
       nodeCount,
       describe: (nodes) => `${nodes} in memory`,
       loadTarget: async () => ({
-        target: adaptTargetDefinition(defineTarget(this.setup, store), code).target,
+        target: adaptTarget(this.setup, store, code),
         uncaughtError: () => code.uncaughtError,
       }),
       launch: async () => {

@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
+import { findStoreModel } from '../../../workloads/testing/objects.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
-import type { ConsistencyPromise, TargetDefinition } from '../../contracts/target.ts';
+import type { ConsistencyPromise, Target, TargetDefinition } from '../../contracts/target.ts';
 import { isReadOnly } from '../../harness/testing/fake-data.ts';
 import {
   FAKE_ELECTION_NS,
@@ -11,6 +12,9 @@ import {
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
+import { adaptTargetDefinition } from '../../targets/file/load.ts';
+import type { UserCodeBoundary } from '../../targets/file/user-code.ts';
+import { findRunPrefix } from '../../targets/key-prefix.ts';
 import { describeForClients } from '../../targets/renamed-functions.ts';
 import type { Setup } from './setups.ts';
 
@@ -51,8 +55,22 @@ export function formatTargetFile(setup: Setup): string {
   };`;
 }
 
+/** Adapts the target file of the store, and adds the members that only a driver or a built-in target has. */
+export function adaptTarget(setup: Setup, store: FakeStore, code: UserCodeBoundary): Target {
+  const { inSessions = false, resource, model } = setup.workload;
+  const { target } = adaptTargetDefinition(defineTarget(setup, store), code);
+  // Gong sends the requests of a log only through its own client for Maelstrom nodes.
+  const hasCustomClients = model !== 'kafka';
+  return {
+    ...target,
+    hasCustomClients,
+    hasSessions: inSessions,
+    ...(resource && { resources: [resource] }),
+  };
+}
+
 /** Returns what a user would write into the target file of the store. */
-export function defineTarget(setup: Setup, store: FakeStore): TargetDefinition {
+function defineTarget(setup: Setup, store: FakeStore): TargetDefinition {
   const [{ topology, isTerse }, { members, byMode }] = [setup, describeTarget(setup)];
   const [primary] = store.nodes;
   return {
@@ -68,20 +86,26 @@ export function defineTarget(setup: Setup, store: FakeStore): TargetDefinition {
     },
     connect(url, options) {
       const node = nodeIdFromUrl(url);
-      const client = store.client(node, options.model);
+      const client = store.client(node, findStoreModel(options));
       return {
         async invoke(invocation, deadlineNs) {
           const completion = await (topology === 'replicas' &&
           node !== primary &&
           !isReadOnly(invocation)
             ? store.refuse('read-only')
-            : client.invoke(invocation, deadlineNs));
+            : client.invoke(withoutLogPrefix(invocation), deadlineNs));
           return toAnswer(invocation, completion, isTerse);
         },
         close: async () => client[Symbol.asyncDispose](),
       };
     },
   };
+}
+
+/** A poll names its logs without the prefix of the run, which Maelstrom nodes never get. */
+function withoutLogPrefix(invocation: Invocation): Invocation {
+  const { f, key = '' } = invocation;
+  return f === 'send' ? { ...invocation, key: key.slice(findRunPrefix(key)?.length) } : invocation;
 }
 
 function toAnswer({ f, value: sent }: Invocation, completion: Completion, isTerse: boolean) {

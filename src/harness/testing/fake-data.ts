@@ -1,6 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Json } from '../../../checker/index.ts';
-import { InMemoryStore, type OperationResult } from '../../../workloads/testing/objects.ts';
+import { asArrayOrEmpty } from '../../../checker/internal.ts';
+import {
+  API_SERVER_MODEL,
+  InMemoryStore,
+  type OperationResult,
+} from '../../../workloads/testing/objects.ts';
 import type { Draft } from '../../../workloads/testing/versions.ts';
 import { microOpsOf } from '../../../workloads/transactions.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
@@ -69,7 +74,16 @@ const AFFECTED_SHARE = 0.2;
 /** A client that has never returned a value correctly has a mistake of its own. */
 const CORRECT_VALUES_MIN = 20;
 const INVENTED_NUMBER = 987_654_321;
-const READ_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get', 'watch', 'list', 'echo']);
+const READ_FUNCTIONS: ReadonlySet<string> = new Set([
+  'read',
+  'get',
+  'watch',
+  'list',
+  'echo',
+  'poll',
+  'list_committed_offsets',
+]);
+const NAMESPACE_MODELS: ReadonlySet<string> = new Set(['kubernetes', API_SERVER_MODEL]);
 
 export function isReadOnly({ f, value }: Invocation): boolean {
   if (f !== 'txn') return READ_FUNCTIONS.has(f);
@@ -138,13 +152,17 @@ class DataCopy {
   readonly #objects: InMemoryStore;
   #crashes = 0;
   #valuesRead = 0;
+  #skipsGuard = false;
 
   constructor(clock: Clock, behaviours: ReadonlySet<Behaviour>) {
     this.#clock = clock;
     this.#behaviours = behaviours;
     this.#objects = new InMemoryStore({
       now: () => clock.now(),
-      isDue: (flaw) => flaw === 'create-overwrites' && behaviours.has(flaw),
+      isDue: (flaw) =>
+        flaw === 'guard-ignored'
+          ? this.#skipsGuard
+          : flaw === 'create-overwrites' && behaviours.has(flaw),
     });
   }
 
@@ -205,7 +223,9 @@ class DataCopy {
     if (this.#isDue('empty-values', request)) return '';
     if (this.#isDue('mistyped-values', request)) return '\0\0\0';
     if (!this.#isDue('invented-values', request)) return value;
-    if (request.invocation.f !== 'txn') return invent(value);
+    const [{ f }, { model }] = [request.invocation, request.session];
+    if (NAMESPACE_MODELS.has(model) || model === 'kafka') return inventParts(f, value);
+    if (f !== 'txn') return invent(value);
     return microOpsOf(value).map(([kind, key, read]) => [kind, key, invent(read)]);
   }
 
@@ -224,12 +244,16 @@ class DataCopy {
     const { session, invocation } = request;
     const { cells } = this.#objects;
     const isSnapshot = this.has('snapshots');
-    const isRacy = this.has('racy-updates') && this.#hasLostRace(request, start);
+    const hasLostRace = this.has('racy-updates') && this.#hasLostRace(request, start);
+    // A namespace is one cell, but only the writes of one object should race.
+    this.#skipsGuard = hasLostRace && NAMESPACE_MODELS.has(session.model);
+    const isRacy = hasLostRace && !this.#skipsGuard;
     const draft =
       this.has('unrepeatable-reads') && !isRacy
         ? this.#beginMixed(request)
         : cells.begin(() => (isRacy || isSnapshot ? start : Infinity));
     const completion = toCompletion(this.#objects.execute(session.model, invocation, draft));
+    this.#skipsGuard = false;
     const { changes } = draft;
     if (isSnapshot && !isRacy && changes.keys().some((key) => cells.hasChangedAfter(key, start)))
       return { type: 'fail', error: 'write conflict' };
@@ -246,6 +270,21 @@ class DataCopy {
 function invent(value: Json): Json {
   if (Array.isArray(value)) return [...value, INVENTED_NUMBER];
   return typeof value === 'string' ? 'invented' : INVENTED_NUMBER;
+}
+
+/** Replaces the values of the objects or the messages in a response, and keeps its form. */
+function inventParts(f: string, response: Json): Json {
+  if (Array.isArray(response))
+    return response.map((one: Json): Json =>
+      f === 'poll' ? [asArrayOrEmpty(one)[0] ?? 0, INVENTED_NUMBER] : inventParts(f, one),
+    );
+  if (response === null || typeof response !== 'object') return response;
+  return Object.fromEntries(
+    Object.entries(response).map(([name, part]) => [
+      name,
+      name === 'value' && part !== null ? INVENTED_NUMBER : inventParts(f, part),
+    ]),
+  );
 }
 
 function toCompletion({ error, ...result }: OperationResult): Completion {

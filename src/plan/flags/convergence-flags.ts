@@ -30,7 +30,7 @@ export function alignForConvergence<Fault extends GeneratedFault>(
  * @throws UserError (`usage`): GONG-E614 for another workload, GONG-E147 if the target cannot run it
  */
 export function readConvergenceLimits(
-  { convergenceWait, bin }: RunFlags,
+  { convergenceWait }: RunFlags,
   { workload, target, readMode }: SystemUnderTest & { readonly workload: Workload },
   durationNs: number,
 ): Partial<RunTimeouts> {
@@ -47,7 +47,7 @@ export function readConvergenceLimits(
     const what = `${target.name} does not support --workload ${workload.name}`;
     return usageError({ code: 'GONG-E147', what, why, fix });
   };
-  if (workload.functions.includes('poll') && bin === undefined)
+  if (workload.functions.includes('poll') && target.hasCustomClients === true)
     throw refuse('only Maelstrom nodes have its requests', 'pass --bin');
   if (target.needsLeader?.('read', readMode) === true)
     throw refuse(
