@@ -1,5 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { deriveAllowance } from '../contracts/allowance.ts';
+import type { Client, Completion, Invocation } from '../contracts/client.ts';
+import type { Clock } from '../contracts/clock.ts';
+import type { Target } from '../contracts/target.ts';
 import { rwRegister } from '../../workloads/register.ts';
 import { visibility } from '../../workloads/visibility.ts';
 import { measureRunStaleness } from '../analysis/staleness/files/run-staleness.ts';
@@ -9,9 +12,20 @@ import { assert, defined } from '../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import type { Manifest } from '../results/manifest.ts';
 import { executeOnFakeStore } from './testing/fake-run.ts';
-import { lagBy, LaggingStore, type Replay, stopAt } from './testing/lagging-store.ts';
+import type { FakeData, Session } from './testing/fake-data.ts';
 import { checkProbeWrites } from './gates/probe-writes.ts';
 import type { SoleWorkloadOptions } from './testing/sole-workload.ts';
+
+type Replay = NonNullable<Session['replay']>;
+
+const lagBy =
+  (lagNs: number): Replay =>
+  (nowNs) =>
+    nowNs - lagNs;
+const stopAt =
+  (stopNs: number): Replay =>
+  (nowNs) =>
+    Math.min(nowNs, stopNs);
 
 const CURRENT = [lagBy(0)];
 const REGISTERS = {
@@ -26,20 +40,102 @@ const REGISTERS = {
   },
 } as const;
 
+/** What the endpoints do besides lagging. */
+interface Quirks {
+  /** Returns true for an acknowledged write that the store discards. */
+  readonly dropsWrite?: (nowNs: number) => boolean;
+  /** Returns true for a write that takes effect without an acknowledgment. */
+  readonly losesResponse?: (nowNs: number) => boolean;
+  readonly isDown?: (node: string, nowNs: number) => boolean;
+  /** Returns the endpoint that serves a read in place of `node`, and how the read gets there. */
+  readonly passesOnRead?: (
+    node: string,
+    nowNs: number,
+  ) => { readonly servedBy: string; readonly isRedirected?: true } | undefined;
+  readonly reportsRoles?: boolean;
+}
+
+/**
+ * Offers the store as a primary with replicas. The first endpoint accepts the writes.
+ *
+ * @param endpoints - the servers behind each endpoint, which get its connections in turn
+ * @param onRequest - also called for each probe and connection
+ */
+function offerReplicas(
+  data: FakeData,
+  clock: Clock,
+  endpoints: readonly (readonly Replay[])[],
+  quirks: Quirks,
+  onRequest: (node: string, key?: string) => void,
+): Target {
+  const serversOf = (node: string): readonly Replay[] => endpoints[Number(node.slice(1)) - 1] ?? [];
+  const serve = async (
+    node: string,
+    own: Replay | undefined,
+    invocation: Invocation,
+  ): Promise<Completion> => {
+    const [nowNs, isWrite] = [clock.now(), invocation.f === 'write'];
+    if (quirks.isDown?.(node, nowNs)) return { type: 'fail', error: 'the node is down' };
+    if (isWrite && node !== 'n1') return { type: 'fail', error: 'the node is read-only' };
+    if (isWrite && quirks.dropsWrite?.(nowNs)) return { type: 'ok', value: invocation.value };
+    const passed = isWrite ? undefined : quirks.passesOnRead?.(node, nowNs);
+    const replay = passed ? serversOf(passed.servedBy)[0] : own;
+    const completion = await data.serve(
+      { model: 'register', position: Infinity, replay },
+      invocation,
+    );
+    return isWrite && quirks.losesResponse?.(nowNs)
+      ? { type: 'info', error: 'timeout' }
+      : { ...completion, ...passed };
+  };
+  let connections = 0;
+  return {
+    name: 'lagging',
+    readModes: ['any'],
+    functions: ['read', 'write'],
+    promises: () => ({ consistency: 'weaker', note: 'replicas lag' }),
+    resolveSettings: (settings) => settings,
+    async probe(node) {
+      onRequest(node);
+      if (quirks.reportsRoles === false) return {};
+      return node === 'n1' ? { role: 'leader' } : { role: 'follower', isReadOnly: true };
+    },
+    connect(node): Client {
+      const replay = serversOf(node)[connections++ % serversOf(node).length];
+      onRequest(node);
+      return {
+        async invoke(invocation) {
+          onRequest(node, invocation.key);
+          await clock.sleep(MILLISECOND);
+          const completion = await serve(node, replay, invocation);
+          await clock.sleep(MILLISECOND);
+          return completion;
+        },
+        [Symbol.asyncDispose]: async () => {},
+      };
+    },
+  };
+}
+
 /** Runs the probe for ten seconds, unless `options` has another workload. */
 async function run(
   endpoints: readonly (readonly Replay[])[],
   options: Partial<SoleWorkloadOptions> = {},
-  prepare: (store: LaggingStore) => void = () => {},
+  quirks: Quirks = {},
 ) {
   const nodes = endpoints.length;
-  let created: LaggingStore | undefined;
-  const { results, paths } = await executeOnFakeStore([], (_, clock) => {
-    const store = (created = new LaggingStore(clock, endpoints));
-    prepare(store);
+  const requests: { node: string; key: string | undefined }[] = [];
+  const { results, paths } = await executeOnFakeStore([], (store, clock) => {
     return {
-      target: store.target(),
-      up: async () => store.cluster(),
+      target: offerReplicas(store.data, clock, endpoints, quirks, (node, key) =>
+        requests.push({ node, key }),
+      ),
+      up: async () => ({
+        nodes: store.nodes.slice(0, nodes),
+        url: (node) => node,
+        onUnexpectedExit: () => {},
+        [Symbol.asyncDispose]: async () => {},
+      }),
       workload: visibility,
       load: {
         keyOps: 200,
@@ -66,7 +162,7 @@ async function run(
     );
     return kept ? 'passed' : isUnproven ? 'unproven' : 'broken';
   };
-  return { ...result, report, judge, store: defined(created, 'the store was not created') };
+  return { ...result, report, judge, requests };
 }
 
 describe('the probe', () => {
@@ -105,24 +201,25 @@ describe('the probe', () => {
     [2, 1],
     [9, 0],
   ])('with no acknowledgment after %i s, fails %i sanity checks', async (seconds, count) => {
-    const { statistics } = await run([CURRENT, CURRENT], {}, (store) => {
-      store.losesResponse = (ns) => ns > seconds * SECOND;
-    });
+    const { statistics } = await run(
+      [CURRENT, CURRENT],
+      {},
+      {
+        losesResponse: (ns) => ns > seconds * SECOND,
+      },
+    );
     expect(checkProbeWrites(defined(statistics, 'no statistics'), 10 * SECOND)).toHaveLength(count);
   });
 
   test('uses one key, and sends each endpoint fewer than 200 requests per second', async () => {
-    const { store } = await run([CURRENT, [lagBy(SECOND)]]);
-    expect(store.keyCount).toBe(1);
-    for (const count of store.requests.values()) expect(count / 10).toBeLessThan(130);
+    const { requests } = await run([CURRENT, [lagBy(SECOND)]]);
+    expect(new Set(requests.flatMap(({ key }) => key ?? [])).size).toBe(1);
+    for (const { length } of Map.groupBy(requests, ({ node }) => node).values())
+      expect(length / 10).toBeLessThan(130);
   });
 
   test('writes to the first node of a store without roles', async () => {
-    const { statistics } = await run(
-      [CURRENT, CURRENT],
-      {},
-      (store) => (store.reportsRoles = false),
-    );
+    const { statistics } = await run([CURRENT, CURRENT], {}, { reportsRoles: false });
     expect(statistics?.operations).toMatchObject({ fail: 0, info: 0 });
   });
 
@@ -145,9 +242,13 @@ describe('the probe', () => {
   });
 
   test.each([0, 5])('proves no limit for a replica that is down after %i s', async (seconds) => {
-    const { report, judge } = await run([CURRENT, [lagBy(100 * MILLISECOND)]], {}, (store) => {
-      store.isDown = (node, ns) => node === 'n2' && ns >= seconds * SECOND;
-    });
+    const { report, judge } = await run(
+      [CURRENT, [lagBy(100 * MILLISECOND)]],
+      {},
+      {
+        isDown: (node, ns) => node === 'n2' && ns >= seconds * SECOND,
+      },
+    );
     expect(report.visibility[1]?.unobserved).toBeGreaterThan(40);
     expect([judge('visibility(max) < 3s'), judge('visibility(p99) < 3s')]).toEqual([
       'unproven',
@@ -213,37 +314,33 @@ describe.each([
     [stopAt(7 * SECOND), 'broken'],
     [lagBy(2 * SECOND), 'passed'],
   ])('a replica must also catch up with writes that timed out (%#)', async (replica, expected) => {
-    const { judge } = await run([CURRENT, [replica]], options, (store) => {
-      store.losesResponse = (ns) => ns > 6.9 * SECOND;
+    const { judge } = await run([CURRENT, [replica]], options, {
+      losesResponse: (ns) => ns > 6.9 * SECOND,
     });
     expect(judge('staleness(max) < 15s')).toBe(expected);
   });
 
   test('a store that is behind as a whole has not lost its writes', async () => {
-    const { report, catchUp, gateFailures, judge } = await run(
-      [[lagBy(60 * SECOND)]],
-      options,
-      (store) => (store.reportsRoles = false),
-    );
+    const { report, catchUp, gateFailures, judge } = await run([[lagBy(60 * SECOND)]], options, {
+      reportsRoles: false,
+    });
     expect(catchUp).toMatchObject({ behind: ['n1'], isStoreBehind: true });
     expect([report.missingWrites, gateFailures]).toEqual([[], []]);
     expect(judge('staleness(max) < 15s')).toBe('broken');
   });
 
   test('writes that the primary lacks are lost', async () => {
-    const { report } = await run(
-      [CURRENT, CURRENT],
-      options,
-      (store) => (store.dropsWrite = (ns) => ns > 9 * SECOND),
-    );
+    const { report } = await run([CURRENT, CURRENT], options, {
+      dropsWrite: (ns) => ns > 9 * SECOND,
+    });
     expect(report.missingWrites).toMatchObject([{ kind: 'lost' }]);
   });
 });
 
 test('writes are lost if a store without roles returns later ones', async () => {
-  const { report } = await run([CURRENT], REGISTERS, (store) => {
-    store.reportsRoles = false;
-    store.dropsWrite = (ns) => ns > 2 * SECOND && ns < 8 * SECOND;
+  const { report } = await run([CURRENT], REGISTERS, {
+    reportsRoles: false,
+    dropsWrite: (ns) => ns > 2 * SECOND && ns < 8 * SECOND,
   });
   expect(report.missingWrites).toMatchObject([{ kind: 'lost' }]);
 });
@@ -280,11 +377,7 @@ describe('without a wait after the load', () => {
   });
 
   test('read your writes is not exercised if the writers read only from the primary', async () => {
-    const { report } = await run(
-      [CURRENT, [lagBy(SECOND)]],
-      plain,
-      (store) => (store.reportsRoles = false),
-    );
+    const { report } = await run([CURRENT, [lagBy(SECOND)]], plain, { reportsRoles: false });
     expect(report.guarantees.readYourWrites).toEqual({ tested: 0, broken: 0, undecided: null });
   });
 
@@ -292,9 +385,9 @@ describe('without a wait after the load', () => {
     const options = { ...plain, readFrom: 'follower' } as const;
     const { report } = await run([CURRENT, CURRENT], options);
     expect(report.rows[2]?.reads).toBeGreaterThan(5 * (report.rows[1]?.reads ?? 0));
-    await expect(
-      run([CURRENT, CURRENT], options, (store) => (store.reportsRoles = false)),
-    ).rejects.toMatchObject({ code: 'GONG-E166' });
+    await expect(run([CURRENT, CURRENT], options, { reportsRoles: false })).rejects.toMatchObject({
+      code: 'GONG-E166',
+    });
   });
 });
 
@@ -303,9 +396,13 @@ describe('a replica that passes its reads on', () => {
   const REDIRECT_TO_N1 = { servedBy: 'n1', isRedirected: true } as const;
 
   test('proves no limit if it redirects them', async () => {
-    const { report, judge } = await run([CURRENT, [stopAt(0)]], {}, (store) => {
-      store.passesOnRead = (node) => (node === 'n2' ? REDIRECT_TO_N1 : undefined);
-    });
+    const { report, judge } = await run(
+      [CURRENT, [stopAt(0)]],
+      {},
+      {
+        passesOnRead: (node) => (node === 'n2' ? REDIRECT_TO_N1 : undefined),
+      },
+    );
     expect(LIMITS.map(judge)).toEqual(['unproven', 'unproven', 'unproven']);
     expect(report.visibility[1]).toMatchObject({
       node: 'n2',
@@ -316,9 +413,13 @@ describe('a replica that passes its reads on', () => {
   });
 
   test('meets the limits if it forwards them', async () => {
-    const { judge } = await run([CURRENT, [stopAt(0)]], {}, (store) => {
-      store.passesOnRead = (node) => (node === 'n2' ? { servedBy: 'n1' } : undefined);
-    });
+    const { judge } = await run(
+      [CURRENT, [stopAt(0)]],
+      {},
+      {
+        passesOnRead: (node) => (node === 'n2' ? { servedBy: 'n1' } : undefined),
+      },
+    );
     expect(LIMITS.map(judge)).toEqual(['passed', 'passed', 'passed']);
   });
 
@@ -326,9 +427,9 @@ describe('a replica that passes its reads on', () => {
     const { catchUp, report, judge } = await run(
       [CURRENT, CURRENT, [stopAt(SECOND)]],
       {},
-      (store) => {
-        store.passesOnRead = (node) =>
-          node === 'n2' ? { servedBy: 'n3', isRedirected: true } : undefined;
+      {
+        passesOnRead: (node) =>
+          node === 'n2' ? { servedBy: 'n3', isRedirected: true } : undefined,
       },
     );
     expect(catchUp?.behind).toEqual(['n3']);
@@ -337,10 +438,13 @@ describe('a replica that passes its reads on', () => {
   });
 
   test('is not awaited if it redirects them after its last stale read', async () => {
-    const { catchUp, judge } = await run([CURRENT, [lagBy(SECOND / 2)]], {}, (store) => {
-      store.passesOnRead = (node, ns) =>
-        node === 'n2' && ns > 5 * SECOND ? REDIRECT_TO_N1 : undefined;
-    });
+    const { catchUp, judge } = await run(
+      [CURRENT, [lagBy(SECOND / 2)]],
+      {},
+      {
+        passesOnRead: (node, ns) => (node === 'n2' && ns > 5 * SECOND ? REDIRECT_TO_N1 : undefined),
+      },
+    );
     expect(catchUp?.behind).toEqual([]);
     expect(LIMITS.slice(0, 2).map(judge)).toEqual(['unproven', 'passed']);
   });

@@ -59,6 +59,8 @@ export interface Session {
   readonly model: string;
   /** The last commit that the client may have seen. A new client may have seen all. */
   position: number;
+  /** For a client of a replica: the time up to which the replica has applied the writes, at a given time. */
+  readonly replay?: ((nowNs: number) => number) | undefined;
 }
 
 const LINEARIZABLE_CONDUCT: Conduct = {
@@ -197,7 +199,9 @@ class DataCopy {
     const { session, invocation, staleNs } = request;
     const { cells } = this.#objects;
     const floor = this.has('session-reads') ? session.position : Infinity;
-    const last = Math.max(cells.findPositionAt(staleNs), this.has('stale-reads') ? 0 : floor);
+    const last = session.replay
+      ? cells.findPositionAt(session.replay(this.#clock.now()))
+      : Math.max(cells.findPositionAt(staleNs), this.has('stale-reads') ? 0 : floor);
     const draft = this.has('unrepeatable-reads')
       ? this.#beginMixed(request)
       : cells.begin(() => last);
