@@ -91,7 +91,7 @@ export class WatchedCollection {
   #last = 0;
   #drawn = 0;
   #started = 0;
-  /** True if the latest consistent list lacked a known change, which a watch would await in vain. */
+  /** True once a write or a consistent list has lacked a known change, which a watch may await in vain. */
   #mayHaveLostChanges = false;
 
   constructor(options: CollectionOptions) {
@@ -166,6 +166,7 @@ export class WatchedCollection {
       value: written = null,
     } = value as Partial<ObjectAtRevision> & { name: string };
     const { revision } = (completion.value ?? {}) as Partial<ListResult>;
+    this.#mayHaveLostChanges ||= revision !== undefined && revision <= pending.newest;
     if (revision !== undefined) this.#recordVersions([{ name, mod: revision, value: written }]);
     // The revision of a deletion is unknown. Any later version of the object has a higher one.
     else updateCache(this.#newest, [{ name, mod: mod + 1, value: null }]);
@@ -180,7 +181,7 @@ export class WatchedCollection {
     { client, newest }: PendingOperation,
     { revision, objects, cached = false }: ListResult,
   ): void {
-    this.#mayHaveLostChanges = !cached && revision < newest;
+    this.#mayHaveLostChanges ||= !cached && revision < newest;
     if (revision < newest) this.#options.counts.staleLists++;
     const absent = this.#names.filter((name) => objects.every((one) => one.name !== name));
     updateCache(

@@ -197,7 +197,10 @@ function drawOtherOptions(workload: Workload, random: SeededRandomGenerator): Gi
   );
   return {
     ...sometimes({ concurrency: random.pick(['6', '16']) }),
-    ...(needsOf(workload).isPerKey === true && sometimes({ keyOps: random.pick(['30', '1000']) })),
+    // An informer on a short-lived collection watches only once, so it would never resume.
+    ...(needsOf(workload).isPerKey === true &&
+      workload.name !== 'informer' &&
+      sometimes({ keyOps: random.pick(['30', '1000']) })),
     ...sometimes({ progressTimeout: '10s' }),
     ...(setting &&
       random.float() < 0.4 && { set: [`workload.${setting.name}=${random.pick([2, 6])}`] }),
