@@ -22,6 +22,7 @@ import {
   type RecheckResult,
 } from './recheck.ts';
 import { type WeakenedKey, weakenKey } from './weakened-key.ts';
+import { isNamespaceModel, weakenNamespace } from './weakened-namespace.ts';
 import { mayLag } from './weakened-steps.ts';
 import { type AllowedFlaws, hasFlawedWrites, mayHaveTakenEffect } from './weakening.ts';
 
@@ -35,7 +36,11 @@ export async function recheckKeys(
   limits: AnalysisBudget,
 ): Promise<RecheckResult> {
   const [{ model, history }, { allowed }] = [modelled, request];
-  const open = new Set(listWeakenedKeys(modelled, request));
+  const open = new Set(
+    listWeakenedKeys(modelled, request).map((key) =>
+      isNamespaceModel(model) ? weakenNamespace(key, allowed) : key,
+    ),
+  );
   const refuted: (readonly Operation[])[] = [];
   const late: LateObserver[] = [];
   let needsLag = false;
@@ -107,7 +112,6 @@ function* listWeakenedKeys(
         failed.get(key) ?? [],
         model,
         weakening,
-        allowed,
       );
   }
 }

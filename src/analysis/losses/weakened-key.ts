@@ -9,14 +9,7 @@ import {
 } from '../anomalies/provenance.ts';
 import { isRead, makeIndeterminate } from '../anomalies/relaxation.ts';
 import { weakenExceptSurvivors } from './survivors.ts';
-import { isNamespaceModel, weakenNamespace } from './weakened-namespace.ts';
-import {
-  type AllowedFlaws,
-  cutHistory,
-  findWindow,
-  type Weakening,
-  weakenOutcomes,
-} from './weakening.ts';
+import { cutHistory, findWindow, type Weakening, weakenOutcomes } from './weakening.ts';
 
 export interface WeakenedKey {
   /** The operations before the cut, with their recorded outcomes. */
@@ -52,7 +45,6 @@ export function weakenKey(
   allFailed: readonly Operation[],
   model: Model,
   weakening: Weakening,
-  allowed: AllowedFlaws,
 ): WeakenedKey {
   const recorded = cutHistory(all, weakening);
   // With an unknown result, an operation such as an empty dequeue could gain an effect.
@@ -78,7 +70,6 @@ export function weakenKey(
   for (const { id, outcome } of operations) if (outcome === 'ok') deadlinesNs.delete(id);
   const failed = allFailed.filter(({ invokeTime }) => invokeTime < weakening.cutNs);
   const key = { recorded, operations, failed, deadlinesNs };
-  if (isNamespaceModel(model)) return weakenNamespace(key, allowed);
   return model.structure === 'queue' ? addFailedDequeues(removeSpareDequeues(key)) : key;
 }
 
