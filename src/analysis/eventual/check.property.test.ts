@@ -123,8 +123,14 @@ test.each([0, -3])('the check of a counter equals a list of all sums (amounts fr
     for (const { input, outcome } of adds)
       sums = [...sums.map((sum) => sum + Number(input)), ...(outcome === 'ok' ? [] : sums)];
     const analysis = analyze('eventual-counter', operations);
-    expect(count(analysis.result, 'wrong-sum', 'missing-sum', 'excess-sum')).toBe(
-      reads.filter((read) => isFinal(read) && !sums.includes(Number(read.output))).length,
+    const listSums = (read: Operation): readonly number[] =>
+      isFinal(read)
+        ? sums
+        : adds
+            .filter(({ invoke }) => invoke < read.return)
+            .reduce((all, { input }) => all.concat(all.map((sum) => sum + Number(input))), [0]);
+    expect(count(analysis.result, 'wrong-sum', 'missing-sum', 'excess-sum', 'unsent-value')).toBe(
+      reads.filter((read) => !listSums(read).includes(Number(read.output))).length,
     );
     if (adds.some(({ input }) => Number(input) < 0)) return;
     let total = 0;

@@ -77,7 +77,14 @@ describe('a set', () => {
 
 describe('a counter', () => {
   test.each([
-    [true, `n0 add 2; n1 add 3; n0 read null 77; ${finalReads('5')}`],
+    [true, `n0 add 2; n1 add 3; n0 read null 3; n0 read null 0; ${finalReads('5')}`],
+    [true, `n0 add 2; n1 add -3 info; n0 read null -3; ${finalReads('2')}`],
+    ['excess-sum', `n0 add 2; n1 add 3; n0 read null 77; ${finalReads('5')}`],
+    ['excess-sum', `n0 add 2; n0 read null 5; n1 add 3; ${finalReads('5')}`],
+    ['unsent-value', `n0 add 2; n1 add 3; n0 read null 4; ${finalReads('5')}`],
+    ['unsent-value', `n0 add 2; n1 add -3; n0 read null -4; ${finalReads('-1')}`],
+    ['failed-update', `n0 add 2; n1 add -3 fail; n0 read null -1; ${finalReads('2')}`],
+    ['excess-sum', `n0 add 2; n0 read null 5; n1 add 3 fail; ${finalReads('2')}`],
     [true, `n0 add 2; n1 add 10 info; n1 add -3 info; ${finalReads('9', '-1')}`],
     ['wrong-sum', `n0 add 2; n1 add 10 info; n1 add -3 info; ${finalReads('9', '3')}`],
     ['wrong-sum', `n0 add 2; n1 add 10 info; ${finalReads('2', '3')}`],
@@ -103,6 +110,14 @@ describe('a counter', () => {
   test('is undecided if the unknown updates have too many sums', async () => {
     const unknown = Array.from({ length: 20 }, (_, i) => `n1 add ${3 * 2 ** i} info; `).join('');
     expect(await summarize('pn-counter', `n0 add 1; ${unknown}${finalReads('2')}`)).toBe('unknown');
+  });
+
+  test('bounds an earlier read even if the updates have too many sums', async () => {
+    const adds = Array.from({ length: 20 }, (_, i) => `n1 add ${3 * 2 ** i}; `).join('');
+    const sum = 3 * (2 ** 20 - 1);
+    const afterRead = (value: number) =>
+      summarize('g-counter', `${adds}n0 read null ${value}; ${finalReads(`${sum}`)}`);
+    expect([await afterRead(sum - 3), await afterRead(sum + 1)]).toEqual([true, 'excess-sum']);
   });
 });
 

@@ -10,6 +10,7 @@ import {
   type EventualRules,
   type ObjectHistory,
   type ObjectOutcome,
+  OPERATIONS_PER_BUDGET_CHECK,
 } from './rules.ts';
 
 /** Closed intervals of integers, ascending and not adjacent. */
@@ -17,9 +18,15 @@ type Ranges = readonly (readonly [low: number, high: number])[];
 
 /** Large, distinct amounts double the number of possible sums with each unknown outcome. */
 const RANGES_MAX = 100_000;
+/** The sums for the earlier reads change with every update. Beyond this limit, only their bounds count. */
+const EARLIER_RANGES_MAX = 256;
 const SHOWN_RANGES_MAX = 4;
+const FAILED_UPDATES_HINT = '; failed updates would explain the difference';
 
-/** A counter: every final read is the sum of the acknowledged updates and of some unknown ones. */
+/**
+ * A counter: every final read is the sum of the acknowledged updates and of some unknown ones, and
+ * every earlier read is the sum of some updates that began before it ended.
+ */
 export const eventualCounter: EventualRules = defineObjectModel(
   ['add', 'incr'],
   ({ f, outcome, input, output }) => {
@@ -28,7 +35,11 @@ export const eventualCounter: EventualRules = defineObjectModel(
       ? undefined
       : `${f} has ${formatValue(value)}, expected an integer`;
   },
-  checkCounter,
+  (object, context) => {
+    const outcome = checkCounter(object, context);
+    checkEarlierReads(object, context);
+    return outcome;
+  },
 );
 
 const amountOf = ({ input }: Operation): number => Number(input);
@@ -71,7 +82,7 @@ function checkCounter(object: ObjectHistory, context: CheckContext): ObjectOutco
       key,
       sentence:
         `the final read on ${readerOf(read)} returned ${value}, but the acknowledged updates add up ` +
-        `to ${sum}${describeChoice()}${isOfFailed ? '; failed updates would explain the difference' : ''}`,
+        `to ${sum}${describeChoice()}${isOfFailed ? FAILED_UPDATES_HINT : ''}`,
       operations: [finalReads.find(({ output }) => output !== read.output), read],
     });
     anomalies.add(name, describe, name === 'missing-sum' ? findLossStart?.(read) : undefined, key);
@@ -79,6 +90,62 @@ function checkCounter(object: ObjectHistory, context: CheckContext): ObjectOutco
   const isIdle = acknowledged.every((update) => amountOf(update) === 0);
   const undecided = isIdle ? 'no acknowledged update changed the counter' : undefined;
   return { undecided, isMeasured: isGrowOnly };
+}
+
+/** A read may lag, and a node may have received any subset of the updates. */
+function checkEarlierReads(object: ObjectHistory, { anomalies, checkBudget }: CheckContext): void {
+  const { key, updates, failedUpdates, reads, finalNs } = object;
+  const earlier = reads.filter((read) => read.invokeTime < finalNs && !isDamaged(read));
+  const impossible = findImpossibleReads(earlier, updates, checkBudget);
+  if (impossible.size === 0) return;
+  const all = updates.concat(failedUpdates);
+  const unexplained = findImpossibleReads([...impossible.keys()], all, checkBudget);
+  for (const [read, possible] of impossible) {
+    const value = Number(read.output);
+    const isOfFailed = !unexplained.has(read);
+    const bound = value > (possible.at(-1)?.[1] ?? 0) ? 'excess-sum' : 'unsent-value';
+    const describe = (): Evidence => ({
+      key,
+      sentence:
+        `a read on ${readerOf(read)} returned ${value}, but the updates that began before its end can only add up ` +
+        `to ${formatRanges(possible)}${isOfFailed ? FAILED_UPDATES_HINT : ''}`,
+      operations: [read],
+    });
+    anomalies.add(isOfFailed ? 'failed-update' : bound, describe, undefined, key);
+  }
+}
+
+/** Returns the reads that no subset of the updates before their end explains, with the possible sums. */
+function findImpossibleReads(
+  reads: readonly Operation[],
+  updates: readonly Operation[],
+  checkBudget: () => void,
+): ReadonlyMap<Operation, Ranges> {
+  // SAFETY: an update counts if its position or its time precedes the end of the read. A clock error
+  // moves only positions, and the repetition of an update in a weakened history has only its time.
+  const latest = new PrefixMaximumIndex(
+    updates,
+    ({ invoke }) => invoke,
+    ({ invokeTime }) => invokeTime,
+  );
+  const ends = reads.map((read) => {
+    const latestNs = latest.highestBefore(read.return)?.invokeTime ?? -Infinity;
+    return { read, endNs: Math.max(read.returnTime, latestNs) };
+  });
+  const pending = updates.toSorted((a, b) => a.invokeTime - b.invokeTime).values();
+  const impossible = new Map<Operation, Ranges>();
+  let [next, possible]: [Operation | undefined, Ranges] = [pending.next().value, [[0, 0]]];
+  let added = 0;
+  for (const { read, endNs } of ends.toSorted((a, b) => a.endNs - b.endNs)) {
+    for (; next !== undefined && next.invokeTime <= endNs; next = pending.next().value) {
+      if (added++ % OPERATIONS_PER_BUDGET_CHECK === 0) checkBudget();
+      possible = addOptionalAmount(possible, amountOf(next));
+      if (possible.length > EARLIER_RANGES_MAX)
+        possible = [[possible[0]?.[0] ?? 0, possible.at(-1)?.[1] ?? 0]];
+    }
+    if (!toMembershipTest(possible)(Number(read.output))) impossible.set(read, possible);
+  }
+  return impossible;
 }
 
 /**
@@ -139,17 +206,21 @@ function addSubsets(
   let ranges = start;
   for (const amount of bundleAmounts(updates)) {
     checkBudget();
-    const shifted = ranges.map(([low, high]) => [low + amount, high + amount] as const);
-    const merged: [number, number][] = [];
-    for (const [low, high] of [...ranges, ...shifted].toSorted((a, b) => a[0] - b[0])) {
-      const last = merged.at(-1);
-      if (last !== undefined && low <= last[1] + 1) last[1] = Math.max(last[1], high);
-      else merged.push([low, high]);
-    }
-    if (merged.length > RANGES_MAX) return undefined;
-    ranges = merged;
+    ranges = addOptionalAmount(ranges, amount);
+    if (ranges.length > RANGES_MAX) return undefined;
   }
   return ranges;
+}
+
+function addOptionalAmount(ranges: Ranges, amount: number): Ranges {
+  const shifted = ranges.map(([low, high]) => [low + amount, high + amount] as const);
+  const merged: [number, number][] = [];
+  for (const [low, high] of [...ranges, ...shifted].toSorted((a, b) => a[0] - b[0])) {
+    const last = merged.at(-1);
+    if (last !== undefined && low <= last[1] + 1) last[1] = Math.max(last[1], high);
+    else merged.push([low, high]);
+  }
+  return merged;
 }
 
 /**
