@@ -13,6 +13,7 @@ import { listOperations } from '../eventual/history.ts';
 import type { LoadedHistory } from '../histories/read.ts';
 import type { AnalysisBudget } from '../judge/analysis-budget.ts';
 import { checkIsolationLevels } from '../judge/isolation/decide.ts';
+import { reliesOnSessions } from '../judge/isolation/group-dependencies.ts';
 import { judgeKeyGroups } from '../judge/isolation/key-groups.ts';
 import { addLostWrites } from '../judge/isolation/lost-writes.ts';
 import { type IsolationCheckSpec, isolationVerdict } from '../judge/isolation/verdict.ts';
@@ -47,9 +48,9 @@ export async function recheckTransactions(
     listOperations(history.columns.refused),
   ];
   if (task.by !== 'dependencies') {
-    // Balances repeat, so a read does not show which write has survived.
+    // Without dependencies, a read of a lost balance shows no anomaly, and so may stay.
     const weakened =
-      task.by === 'balances'
+      task.by === 'balances' && !reliesOnSessions(task.isolation)
         ? weakenOutcomes(recorded, weakening)
         : weakenExceptSurvivors(recorded, weakening, GROUP_VERSIONS, ({ input }) =>
             parseSteps(input).every(isReadStep),

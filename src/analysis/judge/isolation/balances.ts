@@ -32,7 +32,7 @@ interface BalanceWritersAndReaders {
 
 /**
  * Checks the `bank` workload against levels below strict serializability. Balances repeat, so a
- * read does not identify the transfer that it observed, and no dependency graph can be built.
+ * read often does not identify the transfer that it observed. These rules need no such dependency:
  *
  * - At every level, each balance that is read was written by some transaction.
  * - From read committed up, at least one of its writers did not abort.

@@ -1,12 +1,13 @@
 import {
   columnsOf,
   type HistoryEvent,
+  type IsolationLevel,
   type IsolationResult,
   type Json,
   type Operation,
   transactionsOf,
 } from '../../../../checker/index.ts';
-import { canonicalJson } from '../../../../checker/internal.ts';
+import { canonicalJson, impliesLevel } from '../../../../checker/internal.ts';
 import { assert } from '../../../lib/assert.ts';
 import { getOrCreate } from '../../../lib/get-or-create.ts';
 import { isReadStep, parseSteps, type TransactionStep } from '../../anomalies/committed-writes.ts';
@@ -17,6 +18,17 @@ import { type IsolationRequirement, resultFromAnomalies } from './verdict.ts';
 
 const KEY_GROUPS_CAVEAT =
   'only dependencies within key groups were checked; they can refute an isolation level, but proving one requires the list-append workload';
+
+/** The search for an order of the writes grows faster than the history, so only neighbours are joined. */
+const JOINED_TRANSACTIONS_MAX = 1_000;
+
+/**
+ * Whether a transaction must see the earlier ones of its session, but not all that ended before it. Only
+ * dependencies then show a stale read, and they may lead through several key groups.
+ */
+export function reliesOnSessions(level: IsolationLevel): boolean {
+  return impliesLevel(level, 'read-atomic') && !impliesLevel(level, 'strong-snapshot-isolation');
+}
 
 interface RecordedTransaction {
   readonly invoke: HistoryEvent;
@@ -31,8 +43,8 @@ interface Version {
 }
 
 /**
- * Checks the workload `txn` against levels below strict serializability, by the dependency graph of
- * each key group. A condition that held is a read, and a delete is a write.
+ * Checks key groups against levels below strict serializability, by their dependency graphs.
+ * A condition that held is a read, and a delete is a write.
  *
  * SAFETY: a read that several writes could explain is left out, as is a failed comparison. That only
  * removes dependencies, so each anomaly that remains is one of the history.
@@ -60,12 +72,14 @@ export class KeyGroupChecker {
     budget: AnalysisBudget,
   ): Promise<IsolationResult> {
     let merged = mergeEpochResults([], requirement);
-    for (const [key = '', transactions] of this.#groups) {
+    const sizeMax = reliesOnSessions(requirement.isolation) ? JOINED_TRANSACTIONS_MAX : 0;
+    for (const transactions of joinGroups(this.#groups.values(), sizeMax)) {
+      const key = transactions[0]?.invoke.key ?? '';
       if (budget.findStopReason() !== undefined) {
         merged = { ...merged, valid: 'unknown' };
         break;
       }
-      const read = transactionsOf(toRegisterHistory(key, transactions));
+      const read = transactionsOf(toRegisterHistory(transactions));
       assert(!('message' in read), `the key group ${key} does not consist of transactions`);
       const { result } = await checkIsolationLevels(key, read, requirement, budget);
       merged = mergeEpochResults([merged, result], requirement);
@@ -77,18 +91,33 @@ export class KeyGroupChecker {
   }
 }
 
-/** Translates a group into transactions on registers, with unique values. */
+/** Yields the transactions of consecutive groups in the order of their invocations. No group is split. */
+function* joinGroups(
+  groups: Iterable<readonly RecordedTransaction[]>,
+  sizeMax: number,
+): Generator<readonly RecordedTransaction[]> {
+  let joined: readonly RecordedTransaction[] = [];
+  for (const group of groups) {
+    if (joined.length > 0 && joined.length + group.length > sizeMax) {
+      yield joined;
+      joined = [];
+    }
+    joined = joined.concat(group).toSorted((a, b) => a.invoke.index - b.invoke.index);
+  }
+  if (joined.length > 0) yield joined;
+}
+
+/** Translates key groups into transactions on registers, with unique values. */
 function toRegisterHistory(
-  group: string,
   transactions: readonly RecordedTransaction[],
 ): Parameters<typeof transactionsOf>[0] {
   const versions = new Map<string, Version[]>();
-  const versionsOf = ({ name, value }: TransactionStep): Version[] =>
-    getOrCreate(versions, `${name} ${canonicalJson(value)}`, () => []);
+  const versionsOf = ({ key }: HistoryEvent, { name, value }: TransactionStep): Version[] =>
+    getOrCreate(versions, `${key} ${name} ${canonicalJson(value)}`, () => []);
   const written = transactions.map((writer) =>
     parseSteps(writer.invoke.value).map((step) => {
       if (isReadStep(step)) return null;
-      const [same, { value }] = [versionsOf(step), step];
+      const [same, { value }] = [versionsOf(writer.invoke, step), step];
       const label = value === null ? 'deletion' : `${canonicalJson(value)}, write`;
       const name = value !== null && same.length === 0 ? value : `${label} ${same.length + 1}`;
       same.push({ writer, name });
@@ -105,11 +134,11 @@ function toRegisterHistory(
     const applied = end === undefined || (end.type === 'ok' && end.applied !== false);
     const results = end !== undefined && applied ? parseSteps(end.value) : undefined;
     const steps = parseSteps(invoke.value).flatMap((asked, i): [string, string, Json][] => {
-      const key = `${group}-${asked.name}`;
+      const key = `${invoke.key ?? ''}-${asked.name}`;
       if (!isReadStep(asked)) return [['w', key, written[id]?.[i] ?? null]];
       const step = asked.type === 'if' ? asked : results?.[i];
       if (results === undefined || step?.name !== asked.name) return [];
-      const source = findSource(step.value, transaction, versionsOf(step));
+      const source = findSource(step.value, transaction, versionsOf(invoke, step));
       return source === undefined ? [] : [['r', key, source]];
     });
     return {
@@ -141,8 +170,11 @@ function findSource(
 ): Json | undefined {
   // The versions are in the order of their invocations, and two candidates settle the question.
   const [first, second] = versions
-    .slice(0, 2)
+    .values()
+    .filter(({ writer }) => writer.end?.applied !== false)
+    .take(2)
     .filter(({ writer }) => writer.invoke.index < (reader.end?.index ?? Infinity));
   if (value === null) return first === undefined ? null : undefined;
-  return second === undefined ? value : undefined;
+  // A failed comparison has written nothing. If no other transaction can be the source, the read is an anomaly.
+  return second === undefined ? (first?.name ?? value) : undefined;
 }

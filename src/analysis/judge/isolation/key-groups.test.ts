@@ -11,7 +11,10 @@ import { forbiddenAnomalies } from '../../../results/run-isolation.ts';
 import { AnalysisBudget } from '../analysis-budget.ts';
 import { judgeKeyGroups } from './key-groups.ts';
 
-/** `0 invoke read a; 0 ok read a 1`: the process, the type and the steps of each event. */
+/**
+ * `0 invoke read a; 0 ok read a 1`: the process, the type and the steps of each event. Each process has
+ * its own node, and the keys from x on form a second group.
+ */
 function parseEvents(text: string): readonly HistoryEvent[] {
   return text.split('; ').map((line, index) => {
     const [process, end = '', ...words] = line.split(' ');
@@ -23,7 +26,9 @@ function parseEvents(text: string): readonly HistoryEvent[] {
         return [type, name, number === undefined ? null : Number(number)];
       });
     const type = (end === 'declined' ? 'ok' : end) as HistoryEvent['type'];
-    const event = { index, time: index, process: Number(process), type, f: 'txn', key: 'g', value };
+    const key = (words[1] ?? '') >= 'x' ? 'h' : 'g';
+    const head = { index, time: index, process: Number(process), node: `n${process}` };
+    const event = { ...head, type, f: 'txn', key, value };
     return end === 'declined' ? { ...event, applied: false } : event;
   });
 }
@@ -120,6 +125,21 @@ describe('the workload txn', () => {
   );
 
   test.each([
+    ['read-atomic', true],
+    ['serializable', true],
+    ['causal', false],
+    ['strong-session-serializable', false],
+  ] as const)(
+    'whose session sees an effect before its cause in another group satisfies %s: %s',
+    async (level, valid) => {
+      const lines = [SETUP, alone(0, 'write x 1'), alone(1, 'read x 1'), alone(1, 'read a')];
+      expect(await judge(parseEvents(lines.join('; ')), level, 'key-groups')).toMatchObject({
+        valid,
+      });
+    },
+  );
+
+  test.each([
     ['txn-none', 'strong-snapshot-isolation', true],
     ['txn-session', 'serializable', true],
     ['txn-g-single', 'snapshot-isolation', false],
@@ -156,6 +176,20 @@ describe('a bank', () => {
     [
       'the balances before its own transfer',
       [TRANSFER, alone(1, 'read a 5, read b 5')],
+      ['read-atomic'],
+    ],
+    [
+      'older balances than before',
+      [TRANSFER, alone(2, 'read a 3, read b 7'), alone(2, 'read a 5, read b 5')],
+      ['causal'],
+    ],
+    [
+      'the balances before its own transfer, which a declined opening would have written too',
+      [
+        alone(3, 'if a, if b, write a 5, write b 5', 'declined'),
+        TRANSFER,
+        alone(1, 'read a 5, read b 5'),
+      ],
       ['read-atomic'],
     ],
     [
