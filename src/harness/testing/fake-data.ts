@@ -6,12 +6,13 @@ import { microOpsOf } from '../../../workloads/transactions.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
+import { getOrCreate } from '../../lib/get-or-create.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
 import { toStoreError } from '../../targets/store-error.ts';
 
 /** A deviation from linearizability. The promise of a store decides whether it is a freedom or a bug. */
 export type Behaviour =
-  /** An operation that only reads sees an earlier state. */
+  /** An operation that only reads sees an earlier state. Beside `session-reads`, it misses its client's write. */
   | 'stale-reads'
   /** Like `stale-reads`, but a client never sees a state before its own last operation. */
   | 'session-reads'
@@ -136,6 +137,8 @@ class DataCopy {
   readonly #clock: Clock;
   readonly #behaviours: ReadonlySet<Behaviour>;
   readonly #objects: InMemoryStore;
+  /** The position of each client's last change of each key. */
+  readonly #ownWrites = new WeakMap<Session, Map<string, number>>();
   #crashes = 0;
   #valuesRead = 0;
 
@@ -176,10 +179,9 @@ class DataCopy {
   }
 
   #read(request: Request): Completion {
-    const { session, invocation, staleNs } = request;
+    const { session, invocation } = request;
     const { cells } = this.#objects;
-    const floor = this.has('session-reads') ? session.position : Infinity;
-    const last = Math.max(cells.findPositionAt(staleNs), this.has('stale-reads') ? 0 : floor);
+    const last = this.#choosePosition(request);
     const draft = this.has('unrepeatable-reads')
       ? this.#beginMixed(request)
       : cells.begin(() => last);
@@ -187,6 +189,21 @@ class DataCopy {
     const { value } = result;
     const mayBeCorrupt = value !== null && ++this.#valuesRead > CORRECT_VALUES_MIN;
     return toCompletion(mayBeCorrupt ? { value: this.#corrupt(request, value) } : result);
+  }
+
+  /** Returns the last commit that a read sees. */
+  #choosePosition({ session, invocation, staleNs }: Request): number {
+    const { cells } = this.#objects;
+    const stale = cells.findPositionAt(staleNs);
+    if (!this.has('session-reads')) return this.has('stale-reads') ? stale : Infinity;
+    // A session need not see the commits of other clients, so missing only those would be no bug.
+    let missesOwnWrite = false;
+    const draft = cells.begin((key) => {
+      missesOwnWrite ||= (this.#ownWrites.get(session)?.get(key) ?? 0) > stale;
+      return stale;
+    });
+    if (this.has('stale-reads')) this.#objects.execute(session.model, invocation, draft);
+    return missesOwnWrite ? stale : Math.max(stale, session.position);
   }
 
   /** Every second key shows an earlier state. A list that gets an append must be current. */
@@ -238,6 +255,8 @@ class DataCopy {
     const isWrite = invocation.f !== 'dequeue';
     if (isWrite && shows('lost-writes')) return completion;
     cells.commit(shows('torn-transactions') ? new Map(changes.entries().take(1)) : changes);
+    const own = getOrCreate(this.#ownWrites, session, () => new Map<string, number>());
+    for (const key of changes.keys()) own.set(key, cells.position);
     if (isWrite && shows('repeated-writes')) this.#objects.perform(session.model, invocation);
     return shows('failed-writes') ? { type: 'fail', error: 'refused' } : completion;
   }
