@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { OPEN_FAULTS } from './open-faults.ts';
 import { drawSetups, listCombinations } from './setups.ts';
 import { Tally, UNDECIDED_SHARE_MAX } from './tally.ts';
 import { trySetup } from './trials.ts';
@@ -13,7 +12,5 @@ test(
     for (const setup of drawSetups(listCombinations(), '1')) tally.add(await trySetup(setup));
     expect.soft(tally.unexpected).toEqual([]);
     expect.soft(tally.undecidedShare).toBeLessThanOrEqual(UNDECIDED_SHARE_MAX);
-    const fixed = OPEN_FAULTS.filter((one) => !tally.openFaults.has(one));
-    expect(fixed, 'remove these entries from OPEN_FAULTS').toEqual([]);
   },
 );

@@ -1,4 +1,4 @@
-// Tries generated setups, and exits with 1 if Gong gives a wrong result that is no open fault.
+// Tries generated setups, and exits with 1 if Gong gives a wrong result.
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { drawSetups, listCombinations } from './setups.ts';
@@ -24,6 +24,5 @@ for (const setup of drawSetups(combinations, seed, count)) {
   if (count === 1 || isWrong) print(describeResult(result));
 }
 print(`seed ${seed}: ${tally.describe()}`);
-for (const { what } of tally.openFaults) print(`open fault: ${what}`);
 process.exitCode =
   tally.unexpected.length > 0 || tally.undecidedShare > UNDECIDED_SHARE_MAX ? 1 : 0;

@@ -1,4 +1,3 @@
-import { findOpenFault, type OpenFault } from './open-faults.ts';
 import { isWrong, type Judgement } from './oracle.ts';
 import { describeResult, type JudgedSetup } from './trials.ts';
 
@@ -6,9 +5,8 @@ import { describeResult, type JudgedSetup } from './trials.ts';
 export const UNDECIDED_SHARE_MAX = 0.1;
 
 export class Tally {
-  /** Describes each wrong result that is no open fault. */
+  /** Describes each wrong result. */
   readonly unexpected: string[] = [];
-  readonly openFaults: Set<OpenFault> = new Set();
   readonly #counts = new Map<Judgement, number>();
   #correctStores = 0;
   #undecided = 0;
@@ -22,9 +20,7 @@ export class Tally {
       if (judgement === 'undecided' || judgement === 'refused') this.#undecided++;
     }
     if (!isWrong(judgement)) return false;
-    const known = findOpenFault(result);
-    if (known === undefined) this.unexpected.push(describeResult(result));
-    else this.openFaults.add(known);
+    this.unexpected.push(describeResult(result));
     return true;
   }
 
