@@ -6,6 +6,7 @@ export const TOLERABLE_ANOMALIES: readonly string[] = [
   ...ANOMALY_NAMES,
   'unwritten-balance',
   'wrong-total',
+  'failed-comparison',
   'stale-read-process',
   'stale-read-realtime',
 ];

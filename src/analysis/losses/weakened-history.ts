@@ -35,9 +35,11 @@ export function weakenWrites(columns: Columns, model: string, allowed: AllowedFl
   const weakened = recorded.map((one) => {
     const isRepeated = isWithin(allowed.repeated, one);
     const isUpdate = UPDATE_FUNCTIONS.has(one.f) || TRANSACTION_VERSIONS.writes(one).length > 0;
+    // A declined transaction that has taken effect also explains its own or another failed comparison.
     const isUnknown = one.applied
       ? isUpdate && !observed.has(one) && isWithin(allowed.lost, one)
-      : observed.has(one) && (isRepeated || isWithin(allowed.appliedDespiteFailure, one));
+      : (observed.has(one) || one.f === 'txn') &&
+        (isRepeated || isWithin(allowed.appliedDespiteFailure, one));
     return isUnknown ? makeIndeterminate(one) : isRepeated ? withoutRepetitions(one) : one;
   });
   // A set or a log shows the repeated value itself, which its kind then excuses.

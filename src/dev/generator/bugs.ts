@@ -53,6 +53,7 @@ export const STORE_BUGS: readonly StoreBug[] = [
     name: 'torn-transactions',
     concerns: (one) => uses('txn')(one) && !/long-fork|write-skew/.test(one.name),
   },
+  { name: 'failed-comparisons', concerns: ({ model }) => model === 'txn-kv' },
   // Elsewhere, most histories of snapshots are also serializable.
   { name: 'snapshots', concerns: ({ name }) => name === 'write-skew' },
 ];

@@ -1,4 +1,6 @@
+import { parseSteps } from '../../analysis/anomalies/committed-writes.ts';
 import type { Phase, PhaseTracker } from '../../analysis/statistics/phase.ts';
+import type { Invocation } from '../../contracts/client.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import type { FinishedOperation } from '../recorder.ts';
 import { checkPhaseGates, type PhaseGateInput } from './phases.ts';
@@ -7,6 +9,8 @@ import { checkGate, type GateResult, hasFailed } from './result.ts';
 /** Each operation type needs this many ok operations or this share of all, whichever is more. */
 const OK_OPERATIONS_MIN = 5;
 const OK_OPERATION_SHARE_MIN = 1 / 200;
+/** Fewer comparisons of transactions may all fail by chance. */
+const FAILED_COMPARISONS_MIN = 20;
 
 class OperationTypeCounts {
   ok = 0;
@@ -14,6 +18,8 @@ class OperationTypeCounts {
   readonly okByPhase: Record<Phase, number> = { steady: 0, fault: 0, recovery: 0 };
   /** The ok operations without effect, such as a CAS that did not match. */
   unapplied = 0;
+  /** The ok transactions that compared a key with a value. */
+  readonly comparisons = { held: 0, failed: 0 };
   unsuccessful = 0;
   unsuccessfulWhileSteady = 0;
   lastError: string | undefined;
@@ -44,6 +50,8 @@ export class OperationGates {
       counts.ok++;
       counts.okByPhase[this.#phases.classifyOperationPhase(invokedNs)]++;
       if (completion.applied === false) counts.unapplied++;
+      if (comparesWithValue(invocation))
+        counts.comparisons[completion.applied === false ? 'failed' : 'held']++;
       return;
     }
     counts.unsuccessful++;
@@ -73,11 +81,16 @@ export class OperationGates {
       return checkGate(`enough-${f}`, counts.ok >= least, sentence);
     });
     // A store that applies no CAS has not shown that its CAS works.
-    const applied = types.flatMap(([f, { ok, unapplied }]) => {
+    const applied = types.flatMap(([f, { ok, unapplied, comparisons }]) => {
+      // Transactions that only read or create keys take effect anyway.
+      const neverHeld = comparisons.held === 0 && comparisons.failed >= FAILED_COMPARISONS_MIN;
+      const [what, count] = neverHeld ? [`${f} that compares values`, comparisons.failed] : [f, ok];
       const sentence =
-        `expected at least one ${f} to take effect, but all ${ok} found an unexpected ` +
+        `expected at least one ${what} to take effect, but all ${count} found an unexpected ` +
         `value: ${this.advise('increase --duration, or reduce --concurrency')}`;
-      return unapplied === 0 ? [] : checkGate(`applied-${f}`, unapplied < ok, sentence);
+      return unapplied === 0
+        ? []
+        : checkGate(`applied-${f}`, unapplied < ok && !neverHeld, sentence);
     });
     // A fault on the links between nodes does not keep a node from responding.
     const mayStopNodes = input.faults.some(
@@ -101,6 +114,11 @@ export class OperationGates {
     const passed = [...byType, ...applied].flatMap((one) => (one && !hasFailed(one) ? one : []));
     return [...[...enough, ...applied, ...every].filter(hasFailed), ...rare, ...passed];
   }
+}
+
+/** A comparison with an absent key also holds in a store that shows only its initial state. */
+function comparesWithValue({ f, value }: Invocation): boolean {
+  return f === 'txn' && parseSteps(value).some((step) => step.type === 'if' && step.value !== null);
 }
 
 const alwaysFails = ({ ok, lastError }: OperationTypeCounts): boolean =>

@@ -24,6 +24,8 @@ export type Behaviour =
   | 'racy-updates'
   /** A compare-and-set that expects an absent key always succeeds. */
   | 'create-overwrites'
+  /** The comparison of a transaction with a value always fails. */
+  | 'failed-comparisons'
   | 'lost-writes'
   | 'failed-writes'
   | 'repeated-writes'
@@ -240,6 +242,8 @@ class DataCopy {
   #update(request: Request, start: number): Completion {
     const { session, invocation } = request;
     const { cells } = this.#objects;
+    if (this.has('failed-comparisons') && comparesWithValue(invocation))
+      return { type: 'ok', value: invocation.value, applied: false };
     const isSnapshot = this.has('snapshots');
     const isRacy = this.has('racy-updates') && this.#hasLostRace(request, start);
     const draft =
@@ -260,6 +264,10 @@ class DataCopy {
     if (isWrite && shows('repeated-writes')) this.#objects.perform(session.model, invocation);
     return shows('failed-writes') ? { type: 'fail', error: 'refused' } : completion;
   }
+}
+
+function comparesWithValue({ value }: Invocation): boolean {
+  return microOpsOf(value).some(([kind, , expected]) => kind === 'if' && expected !== null);
 }
 
 function invent(value: Json): Json {

@@ -101,6 +101,37 @@ describe('the workload txn', () => {
       [alone(1, 'if b 9, write a 3', 'declined'), alone(2, 'read a 3')],
       ['read-committed'],
     ],
+    [
+      'a failed comparison with the current value',
+      [alone(1, 'if a 1, if c, write a 3', 'declined')],
+      ['strong-snapshot-isolation'],
+    ],
+    [
+      'a failed comparison with its own write',
+      [alone(0, 'if a 1, write a 3', 'declined')],
+      ['read-atomic'],
+    ],
+    [
+      'a failed comparison with its own write, which followed one through another node',
+      [alone(1, 'write a 3'), alone(1, 'if a 3, write a 4', 'declined')],
+      ['strong-session-snapshot-isolation'],
+    ],
+    [
+      'a failed comparison of a key that nobody wrote',
+      [alone(1, 'if c, write c 3', 'declined')],
+      ['read-committed'],
+    ],
+    ['one wrong comparison of two', [alone(0, 'if a 1, if b 1, write a 3', 'declined')], []],
+    [
+      'a failed comparison after a write of unknown outcome',
+      [alone(1, 'write a 3', 'info'), alone(0, 'write a 4'), alone(0, 'if a 4', 'declined')],
+      [],
+    ],
+    [
+      'a failed comparison during which the value was replaced and restored',
+      ['0 invoke if a 1', alone(1, 'delete a'), alone(1, 'write a 1'), '0 declined if a 1'],
+      [],
+    ],
     ['a read of a value that nobody wrote', [alone(1, 'read a 7')], ['read-uncommitted']],
     [
       'repeated values and deletions',
