@@ -204,6 +204,16 @@ test('a request to a node that is down explains no loss', async () => {
   expect([await judge(5), await judge(13)]).toEqual(['excused', 'rejected']);
 });
 
+test('a node that misses its probes after an unnoticed restart may still apply requests', async () => {
+  const probes = [12.1, 13.9].map((s) => ({ type: 'unreachable', node: 'n1', time: s * SECOND }));
+  const options = {
+    ...declare('failed-write-visible'),
+    log: [...logFault('kill', 3, 4), ...probes],
+  };
+  const { result } = await assess('queue', '1 enqueue 1; 13 dequeue!; 41 dequeue', options);
+  expect(result).toBe('excused');
+});
+
 test('the selectors of a declaration limit its weakening', async () => {
   const judge = async (second: number, limit: object) => {
     const text = `1 write 1; ${second} write 2!; ${second + 1} cas [1,3]?`;

@@ -29,15 +29,28 @@ export function isLagPermission({ allows, needs }: Permission): boolean {
   return allows?.includes('stale-read') === true && needs === undefined;
 }
 
-/** Lists the times from the first to the last probe that a node has left unanswered after its kill. */
+/** Lists the times from the first to the last probe that a node has left unanswered between its kill and its restart. */
 function listOutages({ events }: RunEvidence): AllowedFlaws['outages'] {
   const killed = new Map<string, number | undefined>();
+  const restartsNs = new Map<string, number>();
+  const healsNs = new Map(
+    events.flatMap((one) =>
+      one.type === 'fault' && one.outcome === 'injected'
+        ? [[one.fault, one.healedNs] as const]
+        : [],
+    ),
+  );
   return events.flatMap((one) => {
     if (one.type === 'inject' && one.effects.includes('may-restart-node'))
-      for (const node of one.victims) killed.set(node, undefined);
+      for (const node of one.victims) {
+        killed.set(node, undefined);
+        restartsNs.set(node, healsNs.get(one.fault) ?? Infinity);
+      }
     if (one.type === 'status' && killed.get(one.node) !== undefined) killed.delete(one.node);
     if (one.type !== 'unreachable' || !killed.has(one.node)) return [];
     const { node, time } = one;
+    // A restarted node may be only paused or cut off, and so still apply its requests.
+    if (time > (restartsNs.get(node) ?? Infinity)) return [];
     const fromNs = killed.get(node) ?? time;
     killed.set(node, time);
     return { node, key: undefined, fromNs, toNs: time };
