@@ -52,3 +52,4 @@ export { impliesLevel } from './transactions/levels.ts';
 export { lowerBound } from './lower-bound.ts';
 
 export { MARK_FUNCTION, withDeadlines, withRollbacks } from './models/marked-model.ts';
+export { validateCall as validateKubernetesCall } from './models/kubernetes/calls.ts';

@@ -31,7 +31,11 @@ export const STORE_BUGS: readonly StoreBug[] = [
   },
   { name: 'invented-values', concerns: reads },
   { name: 'empty-values', concerns: readsOneValue },
-  { name: 'mistyped-values', concerns: (one) => reads(one) || uses('dequeue')(one) },
+  // Only Gong's own clients run `informer` and `kafka`, and they decode each response themselves.
+  {
+    name: 'mistyped-values',
+    concerns: (one) => (reads(one) || uses('dequeue')(one)) && !/informer|kafka/.test(one.name),
+  },
   { name: 'erases-everything', concerns: keepsState, isConstant: true, needsKills: true },
   {
     name: 'racy-updates',

@@ -9,7 +9,12 @@ import { isMultiKeyTransaction } from '../key-prefix.ts';
 import { isRecord, parseRespondingNode } from '../responses.ts';
 import { toStoreError } from '../store-error.ts';
 import { formatError } from './error-text.ts';
-import { interpretReadResult, OBSERVING_FUNCTIONS, type ReadContext } from './read-results.ts';
+import {
+  interpretNamespaceResult,
+  interpretReadResult,
+  OBSERVING_FUNCTIONS,
+  type ReadContext,
+} from './read-results.ts';
 import { interpretTransactionResult } from './transaction-results.ts';
 import { isJson } from './values.ts';
 
@@ -49,8 +54,11 @@ export function validateAnswer(
   }
   if (type !== 'ok') throw bad("must have the type 'ok', 'fail' or 'info'");
   const served = { ...responder, ...(isRedirected === true && { isRedirected }) };
-  if (isModulePath(model) || model === UNVALIDATED_MODEL)
-    return { ...readCustomResult(invocation, response, resultFunctions, bad), ...served };
+  if (isModulePath(model) || model === UNVALIDATED_MODEL) {
+    const custom = { ...readCustomResult(invocation, response, resultFunctions, bad), ...served };
+    if (model !== UNVALIDATED_MODEL || custom.applied === false) return custom;
+    return { ...custom, value: interpretNamespaceResult(invocation, custom.value, context) };
+  }
   const { applied } = response;
   const isMultiKey = isMultiKeyTransaction(invocation);
   if (isMultiKey && applied === false) return { type: 'fail', error: 'not applied', ...responder };
@@ -79,7 +87,7 @@ function readCustomResult(
   { value, applied = true }: Readonly<Record<string, unknown>>,
   resultFunctions: readonly string[] | undefined,
   bad: (why: string) => Error,
-): Completion {
+): Extract<Completion, { type: 'ok' }> {
   if (typeof applied !== 'boolean') throw bad('must have applied: true or applied: false');
   if (value === undefined && applied && resultFunctions?.includes(f) === true)
     throw bad('must have a value, because the model expects one; use null for no value');

@@ -4,6 +4,8 @@
  */
 import { inspect } from 'node:util';
 import type { Json } from '../../../checker/index.ts';
+import { validateKubernetesCall } from '../../../checker/internal.ts';
+import type { Invocation } from '../../contracts/client.ts';
 import { toCounterResult, toDamagedText, toListResult } from '../../contracts/damaged-results.ts';
 import { isJson, type WrittenTypeTracker } from './values.ts';
 
@@ -112,4 +114,23 @@ export function interpretReadStep(
     Number.isInteger(part) ? Number(part) : toUnwrittenText(part);
   if (!isList) return toEvidence(result);
   return Array.isArray(result) ? result.map(toEvidence) : [toDamagedText(toEvidence(result))];
+}
+
+/**
+ * Returns the value that the history records for a result of the model `kubernetes`. The checker reports
+ * a malformed one that remains as a mistake of the client.
+ */
+export function interpretNamespaceResult(
+  { f, value: input }: Invocation,
+  output: Json,
+  { written }: ReadContext,
+): Json {
+  if (f !== 'list' && f !== 'watch') return output;
+  if (validateKubernetesCall({ f, input, output, outcome: 'ok', applied: true }) === undefined) {
+    if (JSON.stringify(output).includes('"mod":')) written.recordProof(f);
+    return output;
+  }
+  if (!written.hasReturnedWrittenValue(f)) return output;
+  const version = { name: '?', mod: 1, value: toDamagedText(output) };
+  return f === 'list' ? { revision: 1, objects: [version] } : [{ ...version, previous: 0 }];
 }

@@ -49,6 +49,10 @@ export class WrittenTypeTracker {
     return this.#proven.has(f);
   }
 
+  recordProof(f: string): void {
+    this.#proven.add(f);
+  }
+
   /** Records a result. Zero, false and '' show nothing, because a client may use them as defaults. */
   recordReturnedValue(f: string, value: Json): void {
     if (this.#proven.has(f)) return;
