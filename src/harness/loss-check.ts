@@ -387,7 +387,8 @@ export class LostWriteProber {
       memoryBytesMax: CHECKER_SEARCH_BYTES_MAX,
     };
     for (const [key, reads] of byKey) {
-      const [first] = reads;
+      // The watch of a namespace does not show whether its node has caught up.
+      const first = reads.find(({ invocation }) => invocation.f === 'list') ?? reads[0];
       if (signal.aborted || first === undefined) break;
       const known = this.#missing.get(key);
       const read = known?.read ?? this.#narrowRead(first.invocation, key);
@@ -396,8 +397,9 @@ export class LostWriteProber {
       for (const { completion } of reads) {
         if (completion.type === 'ok') missing.values.add(JSON.stringify(completion.value));
       }
-      if (known !== undefined && missing.values.size > valuesBefore) this.#advancedNs = clock.now();
-      if (await writes.allReadsMissWrite(key, reads, { ...limits, signal })) {
+      const isUnchanged = known !== undefined && missing.values.size === valuesBefore;
+      if (known !== undefined && !isUnchanged) this.#advancedNs = clock.now();
+      if (isUnchanged || (await writes.allReadsMissWrite(key, reads, { ...limits, signal }))) {
         this.#missing.set(key, missing);
         writes.trackReadOrWrite(first);
       } else {

@@ -90,6 +90,11 @@ const CASES: readonly [kinds: readonly AnomalyKind[], rows: readonly Row[]][] = 
         '1 write 1; 2 write 2!; 3 cas [1,3]?; 4 write 4!; 5 cas [4,5]; 6 read null 5',
         '7 write 6; 8 read null 5',
       ],
+      [
+        'cas-register',
+        '1 write 1; 2 write 2!; 3 read null 1; 4 read null 1; 5 cas [1,3]?; 6 write 4',
+        '7 cas [4,5]?; 8 read null 4',
+      ],
       ['kv', '1 put "a"; 2 delete!; 3 append "b"; 4 get null "b"', '5 put "c"; 6 get null "b"'],
       [
         'counter',
@@ -204,6 +209,16 @@ test('a request to a node that is down explains no loss', async () => {
   expect([await judge(5), await judge(13)]).toEqual(['excused', 'rejected']);
 });
 
+test('a node that misses its probes after an unnoticed restart may still apply requests', async () => {
+  const probes = [12.1, 13.9].map((s) => ({ type: 'unreachable', node: 'n1', time: s * SECOND }));
+  const options = {
+    ...declare('failed-write-visible'),
+    log: [...logFault('kill', 3, 4), ...probes],
+  };
+  const { result } = await assess('queue', '1 enqueue 1; 13 dequeue!; 41 dequeue', options);
+  expect(result).toBe('excused');
+});
+
 test('the selectors of a declaration limit its weakening', async () => {
   const judge = async (second: number, limit: object) => {
     const text = `1 write 1; ${second} write 2!; ${second + 1} cas [1,3]?`;
@@ -291,3 +306,59 @@ test.each([
     expect(assessed.result).toBe(result);
   },
 );
+
+test('a repetition explains no second issue of an id, so no search is needed', async () => {
+  const options = { ...declare('duplicate'), budgetNs: 0 };
+  const { result } = await assess('unique-ids', '1 generate null 1; 2 generate null 1', options);
+  expect(result).toBe('rejected');
+});
+
+describe('invariants', () => {
+  const judge = async (text: string, options: AssessOptions) =>
+    (await assess(path.join(import.meta.dirname, 'testdata/payments.mjs'), text, options)).result;
+  const FLAWS = {
+    'failed-write-visible': '1 pay 1; 2 pay 2!; 41 read null [1,2]',
+    duplicate: '1 pay 1; 2 pay 2; 41 read null [1,1,2]',
+    'stale-read': '1 pay 1; 2 read null []; 41 read null [1]',
+    'lost-write': '1 pay 1; 2 pay 2; 41 read null [1]',
+  };
+
+  test.each(['failed-write-visible', 'duplicate', 'stale-read'] as const)(
+    'accept a declared %s, and no other flaw',
+    async (kind) => {
+      const invented = '1 pay 1; 2 read null [1,7]; 41 read null [1]';
+      for (const [flaw, text] of Object.entries({ ...FLAWS, invented }))
+        expect([flaw, await judge(text, declare(kind))]).toEqual([
+          flaw,
+          flaw === kind ? 'excused' : 'rejected',
+        ]);
+    },
+  );
+
+  test('accept a loss at any time only if an entry names them', async () => {
+    const entries = [{ kinds: ['lost-write'] as const, invariant: 'kept' }];
+    expect(await judge(FLAWS['lost-write'], declare('lost-write'))).toBe('rejected');
+    expect(await judge(FLAWS['lost-write'], { entries })).toBe('excused');
+    expect(await judge(FLAWS['stale-read'], { entries })).toBe('rejected');
+  });
+
+  test('need no documented stale reads if a known loss explains them', async () => {
+    const options = { ...declare('stale-read'), log: logFault('kill', 12, 14) };
+    const entries = [{ kinds: WINDOW.allows, faults: WINDOW.faults, windowNs: SECOND }];
+    const model = path.join(import.meta.dirname, 'testdata/payments.mjs');
+    const text = '1 pay 1; 11.5 pay 2; 41 read null [1]';
+    const { anomalies } = await assess(model, text, { ...options, entries });
+    expect(anomalies).toMatchObject([{ excusedBy: 'expectation' }]);
+  });
+});
+
+test.each([
+  ['3 dequeue!; 4 dequeue!; 5 dequeue null 3', 'excused'],
+  ['3 dequeue!; 5 dequeue null 3', 'rejected'],
+  ['0.5 dequeue!; 0.6 dequeue!; 5 dequeue null 3', 'rejected'],
+  ['3 dequeue!; 5 dequeue null 3; 6 dequeue!', 'rejected'],
+])('a failed dequeue takes at most one element, within its own time: %s', async (rest, result) => {
+  const steps = `1 enqueue 1; 2 enqueue 2; 2.5 enqueue 3; ${rest}; 41 dequeue`.split('; ');
+  const text = steps.toSorted((a, b) => parseFloat(a) - parseFloat(b)).join('; ');
+  expect((await assess('queue', text, declare('failed-write-visible'))).result).toBe(result);
+});

@@ -1,5 +1,5 @@
 import { type Observation, VISIBLE_DIFFERENCES_MIN } from './observation.ts';
-import type { Setup } from './setups.ts';
+import { type Setup, SLOW_LATENCY_NS } from './setups.ts';
 
 /** A bug that a run may pass, because a correct store could produce the same history. */
 export interface BlindSpot {
@@ -84,16 +84,16 @@ export const BLIND_SPOTS: readonly BlindSpot[] = [
   },
   {
     bug: 'A crash loses more than the declared window.',
-    runs: 'The workloads `g-counter` and `pn-counter`.',
+    runs: '`g-counter`, `pn-counter` and `kafka`.',
     explanation:
-      'A correct store that loses other updates of its windows can reach the same final sum.',
+      'Losing other updates of the windows can give the same sum. A log may discard consumed messages.',
     covers: (setup) =>
       hasBug(setup, 'erases-everything') &&
       setup.conduct.windowNs > 0 &&
-      setup.workload.check === 'eventual-counter',
+      ['eventual-counter', 'kafka'].includes(setup.workload.check ?? ''),
   },
   {
-    bug: 'A read of a number returns an empty result.',
+    bug: 'A read returns an empty result.',
     runs: 'Runs that allow stale reads.',
     explanation:
       'An empty result counts as an absent key, which a replica returns before it has received the first write.',
@@ -114,11 +114,13 @@ export const BLIND_SPOTS: readonly BlindSpot[] = [
   },
   {
     bug: 'A write is lost.',
-    runs: 'Workloads with deletes, if `failed-write-visible` is declared.',
-    explanation: 'A failed delete may have removed the value.',
+    runs: 'Workloads with deletes, or registers of a slow store, if `failed-write-visible` is declared.',
+    explanation: 'A failed or concurrent write may have replaced the value.',
     covers: (setup) =>
       hasBug(setup, 'lost-writes') &&
-      setup.workload.functions.includes('delete') &&
+      (setup.workload.functions.includes('delete') ||
+        (setup.workload.model.endsWith('register') &&
+          setup.conduct.latencyNs >= SLOW_LATENCY_NS)) &&
       setup.conduct.freedoms.includes('failed-writes'),
   },
   {

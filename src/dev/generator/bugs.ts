@@ -15,7 +15,7 @@ const uses =
   ({ functions }: Workload): boolean =>
     names.some((f) => functions.includes(f));
 
-const reads = uses('read', 'get', 'watch', 'txn');
+const reads = uses('read', 'get', 'watch', 'txn', 'poll');
 const readsOneValue = ({ model }: Workload): boolean => /^(?:.*register|kv|counter)$/.test(model);
 const keepsState = ({ model }: Workload): boolean => model !== 'echo';
 
@@ -26,11 +26,16 @@ export const STORE_BUGS: readonly StoreBug[] = [
   { name: 'failed-writes', concerns: keepsState },
   {
     name: 'repeated-writes',
-    concerns: (one) => uses('append', 'incr', 'enqueue')(one) || one.model === 'list-append',
+    concerns: (one) =>
+      uses('append', 'incr', 'enqueue', 'send')(one) || one.model === 'list-append',
   },
   { name: 'invented-values', concerns: reads },
   { name: 'empty-values', concerns: readsOneValue },
-  { name: 'mistyped-values', concerns: readsOneValue },
+  // Only Gong's own clients run `informer` and `kafka`, and they decode each response themselves.
+  {
+    name: 'mistyped-values',
+    concerns: (one) => (reads(one) || uses('dequeue')(one)) && !/informer|kafka/.test(one.name),
+  },
   { name: 'erases-everything', concerns: keepsState, isConstant: true, needsKills: true },
   {
     name: 'racy-updates',
@@ -44,6 +49,8 @@ export const STORE_BUGS: readonly StoreBug[] = [
       'acquire',
       'txn',
       'generate',
+      'update',
+      'send',
     ),
     isConstant: true,
   },
@@ -53,6 +60,7 @@ export const STORE_BUGS: readonly StoreBug[] = [
     name: 'torn-transactions',
     concerns: (one) => uses('txn')(one) && !/long-fork|write-skew/.test(one.name),
   },
+  { name: 'failed-comparisons', concerns: ({ model }) => model === 'txn-kv' },
   // Elsewhere, most histories of snapshots are also serializable.
   { name: 'snapshots', concerns: ({ name }) => name === 'write-skew' },
 ];

@@ -40,18 +40,12 @@ export interface Setup extends Combination {
   readonly options: GivenOptions;
 }
 
-/** A target file can offer no client sessions, Kubernetes resources or logs of Maelstrom. */
-const WORKLOADS = [...namedWorkloads.values()].filter(
-  ({ inSessions, resource, model }) =>
-    inSessions !== true && resource === undefined && model !== 'kafka',
-);
-
 const MICROSECOND = 1_000;
 const LATENCIES_NS = [5 * MICROSECOND, 200 * MICROSECOND, 3 * MILLISECOND, 30 * MILLISECOND];
 /** On a slower store, the clients fall behind the rate, and no longer start in pairs. */
 const RACE_LATENCY_NS_MAX = 3 * MILLISECOND;
 /** A closed loop on a faster store would cost too many operations. */
-const CLOSED_LOOP_LATENCY_NS = 30 * MILLISECOND;
+export const SLOW_LATENCY_NS: number = 30 * MILLISECOND;
 
 /**
  * `run` gets every workload and bug. The other commands share its analysis, so they get one workload
@@ -69,13 +63,15 @@ const BUGS_OF_COMMANDS: readonly Behaviour[] = ['stale-reads', 'lost-writes', 'e
 /** Lists every promise with every workload that it concerns, for a correct store and each forbidden bug. */
 export function listCombinations(): readonly Combination[] {
   const all = STORE_PROMISES.flatMap((promise) =>
-    WORKLOADS.filter((one) => promise.concerns?.(one) ?? true).flatMap((workload) =>
-      [undefined, ...listForbiddenBugs(promise, workload)].map((bug) => ({
-        promise,
-        workload,
-        bug,
-      })),
-    ),
+    [...namedWorkloads.values()]
+      .filter((one) => promise.concerns?.(one) ?? true)
+      .flatMap((workload) =>
+        [undefined, ...listForbiddenBugs(promise, workload)].map((bug) => ({
+          promise,
+          workload,
+          bug,
+        })),
+      ),
   );
   return COMMAND_NAMES.flatMap((command) =>
     all
@@ -96,9 +92,6 @@ function suitsCommand(
   command: CommandName,
   { promise, workload, bug }: Omit<Combination, 'name' | 'command'>,
 ): boolean {
-  // The namespaces of the test store have no versions, which every behaviour needs.
-  if (workload.model === 'kubernetes' && (bug !== undefined || promise.freedoms.length > 0))
-    return false;
   if (command === 'run') return true;
   if (!WORKLOADS_OF_COMMANDS[command].includes(workload.name)) return false;
   if (promise.weaknesses.length > 0 && promise.freedoms.length === 0) return false;
@@ -121,9 +114,13 @@ export function* drawSetups(
     combinations.map((one) => [one, makeRandom(`${seed}/${one.name}`).float()]),
   );
   const order = combinations.toSorted((a, b) => (ranks.get(a) ?? 0) - (ranks.get(b) ?? 0));
-  for (let round = 0, left = count; left > 0; round++, left -= order.length) {
-    for (const one of order.slice(0, left))
+  // A hunt costs as much as twenty runs.
+  const cheap = order.filter(({ command }) => command !== 'hunt');
+  for (let round = 0, left = count; left > 0; round++) {
+    for (const one of (round === 0 || cheap.length === 0 ? order : cheap).slice(0, left)) {
+      left--;
       yield drawSetup(one, round === 0 ? seed : `${seed}.${round}`);
+    }
   }
 }
 
@@ -149,7 +146,7 @@ export function drawSetup(combination: Combination, seed: string): Setup {
     ? random.pick(['kill', 'kill', `kill,${random.pick(others)}`])
     : random.pick(['kill', ...others]);
   const latencyNs = Math.min(random.pick(LATENCIES_NS), isRace ? RACE_LATENCY_NS_MAX : Infinity);
-  const isClosedLoop = !hasFaults && latencyNs === CLOSED_LOOP_LATENCY_NS && random.float() < 0.5;
+  const isClosedLoop = !hasFaults && latencyNs === SLOW_LATENCY_NS && random.float() < 0.5;
   return {
     ...combination,
     seed,
@@ -204,7 +201,10 @@ function drawOtherOptions(workload: Workload, random: SeededRandomGenerator): Gi
   );
   return {
     ...sometimes({ concurrency: random.pick(['6', '16']) }),
-    ...(needsOf(workload).isPerKey === true && sometimes({ keyOps: random.pick(['30', '1000']) })),
+    // An informer on a short-lived collection watches only once, so it would never resume.
+    ...(needsOf(workload).isPerKey === true &&
+      workload.name !== 'informer' &&
+      sometimes({ keyOps: random.pick(['30', '1000']) })),
     ...sometimes({ progressTimeout: '10s' }),
     ...(setting &&
       random.float() < 0.4 && { set: [`workload.${setting.name}=${random.pick([2, 6])}`] }),

@@ -1,17 +1,23 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Json } from '../../../checker/index.ts';
-import { InMemoryStore, type OperationResult } from '../../../workloads/testing/objects.ts';
+import { asArrayOrEmpty } from '../../../checker/internal.ts';
+import {
+  API_SERVER_MODEL,
+  InMemoryStore,
+  type OperationResult,
+} from '../../../workloads/testing/objects.ts';
 import type { Draft } from '../../../workloads/testing/versions.ts';
 import { microOpsOf } from '../../../workloads/transactions.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
+import { getOrCreate } from '../../lib/get-or-create.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
 import { toStoreError } from '../../targets/store-error.ts';
 
 /** A deviation from linearizability. The promise of a store decides whether it is a freedom or a bug. */
 export type Behaviour =
-  /** An operation that only reads sees an earlier state. */
+  /** An operation that only reads sees an earlier state. Beside `session-reads`, it misses its client's write. */
   | 'stale-reads'
   /** Like `stale-reads`, but a client never sees a state before its own last operation. */
   | 'session-reads'
@@ -23,6 +29,8 @@ export type Behaviour =
   | 'racy-updates'
   /** A compare-and-set that expects an absent key always succeeds. */
   | 'create-overwrites'
+  /** The comparison of a transaction with a value always fails. */
+  | 'failed-comparisons'
   | 'lost-writes'
   | 'failed-writes'
   | 'repeated-writes'
@@ -31,7 +39,7 @@ export type Behaviour =
   | 'invented-values'
   /** A read of a value returns the empty string. */
   | 'empty-values'
-  /** A read of a number returns text. */
+  /** An operation that returns stored data returns garbage text instead. */
   | 'mistyped-values'
   /** A crash loses the writes of `Conduct.windowNs`. */
   | 'loses-window'
@@ -54,6 +62,8 @@ export interface Session {
   readonly model: string;
   /** The last commit that the client may have seen. A new client may have seen all. */
   position: number;
+  /** For a client of a replica: the time up to which the replica has applied the writes, at a given time. */
+  readonly replay?: ((nowNs: number) => number) | undefined;
 }
 
 const LINEARIZABLE_CONDUCT: Conduct = {
@@ -69,7 +79,18 @@ const AFFECTED_SHARE = 0.2;
 /** A client that has never returned a value correctly has a mistake of its own. */
 const CORRECT_VALUES_MIN = 20;
 const INVENTED_NUMBER = 987_654_321;
-const READ_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get', 'watch', 'list', 'echo']);
+const GARBAGE = '\0\0\0';
+const UPDATES_WITH_RESULTS: ReadonlySet<string> = new Set(['txn', 'dequeue', 'incr']);
+const READ_FUNCTIONS: ReadonlySet<string> = new Set([
+  'read',
+  'get',
+  'watch',
+  'list',
+  'echo',
+  'poll',
+  'list_committed_offsets',
+]);
+const NAMESPACE_MODELS: ReadonlySet<string> = new Set(['kubernetes', API_SERVER_MODEL]);
 
 export function isReadOnly({ f, value }: Invocation): boolean {
   if (f !== 'txn') return READ_FUNCTIONS.has(f);
@@ -136,15 +157,21 @@ class DataCopy {
   readonly #clock: Clock;
   readonly #behaviours: ReadonlySet<Behaviour>;
   readonly #objects: InMemoryStore;
+  /** The position of each client's last change of each key. */
+  readonly #ownWrites = new WeakMap<Session, Map<string, number>>();
   #crashes = 0;
   #valuesRead = 0;
+  #skipsGuard = false;
 
   constructor(clock: Clock, behaviours: ReadonlySet<Behaviour>) {
     this.#clock = clock;
     this.#behaviours = behaviours;
     this.#objects = new InMemoryStore({
       now: () => clock.now(),
-      isDue: (flaw) => flaw === 'create-overwrites' && behaviours.has(flaw),
+      isDue: (flaw) =>
+        flaw === 'guard-ignored'
+          ? this.#skipsGuard
+          : flaw === 'create-overwrites' && behaviours.has(flaw),
     });
   }
 
@@ -176,17 +203,37 @@ class DataCopy {
   }
 
   #read(request: Request): Completion {
-    const { session, invocation, staleNs } = request;
+    const { session, invocation } = request;
     const { cells } = this.#objects;
-    const floor = this.has('session-reads') ? session.position : Infinity;
-    const last = Math.max(cells.findPositionAt(staleNs), this.has('stale-reads') ? 0 : floor);
+    const last = this.#choosePosition(request);
     const draft = this.has('unrepeatable-reads')
       ? this.#beginMixed(request)
       : cells.begin(() => last);
     const result = this.#objects.execute(session.model, invocation, draft);
     const { value } = result;
-    const mayBeCorrupt = value !== null && ++this.#valuesRead > CORRECT_VALUES_MIN;
-    return toCompletion(mayBeCorrupt ? { value: this.#corrupt(request, value) } : result);
+    return toCompletion(
+      this.#mayCorrupt(value) ? { value: this.#corrupt(request, value) } : result,
+    );
+  }
+
+  #mayCorrupt(value: Json): boolean {
+    return value !== null && ++this.#valuesRead > CORRECT_VALUES_MIN;
+  }
+
+  /** Returns the last commit that a read sees. */
+  #choosePosition({ session, invocation, staleNs }: Request): number {
+    const { cells } = this.#objects;
+    if (session.replay) return cells.findPositionAt(session.replay(this.#clock.now()));
+    const stale = cells.findPositionAt(staleNs);
+    if (!this.has('session-reads')) return this.has('stale-reads') ? stale : Infinity;
+    // A session need not see the commits of other clients, so missing only those would be no bug.
+    let missesOwnWrite = false;
+    const draft = cells.begin((key) => {
+      missesOwnWrite ||= (this.#ownWrites.get(session)?.get(key) ?? 0) > stale;
+      return stale;
+    });
+    if (this.has('stale-reads')) this.#objects.execute(session.model, invocation, draft);
+    return missesOwnWrite ? stale : Math.max(stale, session.position);
   }
 
   /** Every second key shows an earlier state. A list that gets an append must be current. */
@@ -203,9 +250,11 @@ class DataCopy {
 
   #corrupt(request: Request, value: Json): Json {
     if (this.#isDue('empty-values', request)) return '';
-    if (this.#isDue('mistyped-values', request)) return '\0\0\0';
+    if (this.#isDue('mistyped-values', request)) return GARBAGE;
     if (!this.#isDue('invented-values', request)) return value;
-    if (request.invocation.f !== 'txn') return invent(value);
+    const [{ f }, { model }] = [request.invocation, request.session];
+    if (NAMESPACE_MODELS.has(model) || model === 'kafka') return inventParts(f, value);
+    if (f !== 'txn') return invent(value);
     return microOpsOf(value).map(([kind, key, read]) => [kind, key, invent(read)]);
   }
 
@@ -223,13 +272,19 @@ class DataCopy {
   #update(request: Request, start: number): Completion {
     const { session, invocation } = request;
     const { cells } = this.#objects;
+    if (this.has('failed-comparisons') && comparesWithValue(invocation))
+      return { type: 'ok', value: invocation.value, applied: false };
     const isSnapshot = this.has('snapshots');
-    const isRacy = this.has('racy-updates') && this.#hasLostRace(request, start);
+    const hasLostRace = this.has('racy-updates') && this.#hasLostRace(request, start);
+    // A namespace is one cell, but only the writes of one object should race.
+    this.#skipsGuard = hasLostRace && NAMESPACE_MODELS.has(session.model);
+    const isRacy = hasLostRace && !this.#skipsGuard;
     const draft =
       this.has('unrepeatable-reads') && !isRacy
         ? this.#beginMixed(request)
         : cells.begin(() => (isRacy || isSnapshot ? start : Infinity));
     const completion = toCompletion(this.#objects.execute(session.model, invocation, draft));
+    this.#skipsGuard = false;
     const { changes } = draft;
     if (isSnapshot && !isRacy && changes.keys().some((key) => cells.hasChangedAfter(key, start)))
       return { type: 'fail', error: 'write conflict' };
@@ -238,14 +293,38 @@ class DataCopy {
     const isWrite = invocation.f !== 'dequeue';
     if (isWrite && shows('lost-writes')) return completion;
     cells.commit(shows('torn-transactions') ? new Map(changes.entries().take(1)) : changes);
+    const own = getOrCreate(this.#ownWrites, session, () => new Map<string, number>());
+    for (const key of changes.keys()) own.set(key, cells.position);
     if (isWrite && shows('repeated-writes')) this.#objects.perform(session.model, invocation);
+    const returnsData = completion.type === 'ok' && UPDATES_WITH_RESULTS.has(invocation.f);
+    if (returnsData && shows('mistyped-values') && this.#mayCorrupt(completion.value))
+      return { ...completion, value: GARBAGE };
     return shows('failed-writes') ? { type: 'fail', error: 'refused' } : completion;
   }
+}
+
+function comparesWithValue({ value }: Invocation): boolean {
+  return microOpsOf(value).some(([kind, , expected]) => kind === 'if' && expected !== null);
 }
 
 function invent(value: Json): Json {
   if (Array.isArray(value)) return [...value, INVENTED_NUMBER];
   return typeof value === 'string' ? 'invented' : INVENTED_NUMBER;
+}
+
+/** Replaces the values of the objects or the messages in a response, and keeps its form. */
+function inventParts(f: string, response: Json): Json {
+  if (Array.isArray(response))
+    return response.map((one: Json): Json =>
+      f === 'poll' ? [asArrayOrEmpty(one)[0] ?? 0, INVENTED_NUMBER] : inventParts(f, one),
+    );
+  if (response === null || typeof response !== 'object') return response;
+  return Object.fromEntries(
+    Object.entries(response).map(([name, part]) => [
+      name,
+      name === 'value' && part !== null ? INVENTED_NUMBER : inventParts(f, part),
+    ]),
+  );
 }
 
 function toCompletion({ error, ...result }: OperationResult): Completion {

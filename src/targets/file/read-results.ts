@@ -4,6 +4,8 @@
  */
 import { inspect } from 'node:util';
 import type { Json } from '../../../checker/index.ts';
+import { validateKubernetesCall } from '../../../checker/internal.ts';
+import type { Invocation } from '../../contracts/client.ts';
 import { toCounterResult, toDamagedText, toListResult } from '../../contracts/damaged-results.ts';
 import { isJson, type WrittenTypeTracker } from './values.ts';
 
@@ -41,6 +43,10 @@ const FORMS_BY_MODEL: ReadonlyMap<string, ResultForm> = new Map([
   ['append-list', LIST],
 ]);
 
+export function toUnwrittenText(result: unknown): string {
+  return toDamagedText(isJson(result) ? result : inspect(result));
+}
+
 export interface ReadContext {
   readonly model: string;
   readonly written: WrittenTypeTracker;
@@ -60,7 +66,7 @@ export function interpretReadResult(
   const form = FORMS_BY_MODEL.get(model) ?? ANY_VALUE;
   const isProven = written.hasReturnedWrittenValue(f);
   // The model `kv` stores plain strings, so its checker decides what an empty one means.
-  const isEmpty = result === null || (result === '' && model !== 'kv');
+  const isEmpty = result === null || (result === '' && model !== 'kv' && !written.hasEmptyString);
   if (f !== 'incr' && (isEmpty || (isProven && result === undefined))) return form.absent;
   if (!isJson(result)) {
     if (isProven) return form.toEvidence(inspect(result));
@@ -105,7 +111,26 @@ export function interpretReadStep(
   }
   if (result === null || result === undefined) return absent;
   const toEvidence = (part: unknown): Json =>
-    Number.isInteger(part) ? Number(part) : toDamagedText(isJson(part) ? part : inspect(part));
+    Number.isInteger(part) ? Number(part) : toUnwrittenText(part);
   if (!isList) return toEvidence(result);
   return Array.isArray(result) ? result.map(toEvidence) : [toDamagedText(toEvidence(result))];
+}
+
+/**
+ * Returns the value that the history records for a result of the model `kubernetes`. The checker reports
+ * a malformed one that remains as a mistake of the client.
+ */
+export function interpretNamespaceResult(
+  { f, value: input }: Invocation,
+  output: Json,
+  { written }: ReadContext,
+): Json {
+  if (f !== 'list' && f !== 'watch') return output;
+  if (validateKubernetesCall({ f, input, output, outcome: 'ok', applied: true }) === undefined) {
+    if (JSON.stringify(output).includes('"mod":')) written.recordProof(f);
+    return output;
+  }
+  if (!written.hasReturnedWrittenValue(f)) return output;
+  const version = { name: '?', mod: 1, value: toDamagedText(output) };
+  return f === 'list' ? { revision: 1, objects: [version] } : [{ ...version, previous: 0 }];
 }

@@ -11,7 +11,10 @@ import { forbiddenAnomalies } from '../../../results/run-isolation.ts';
 import { AnalysisBudget } from '../analysis-budget.ts';
 import { judgeKeyGroups } from './key-groups.ts';
 
-/** `0 invoke read a; 0 ok read a 1`: the process, the type and the steps of each event. */
+/**
+ * `0 invoke read a; 0 ok read a 1`: the process, the type and the steps of each event. Each process has
+ * its own node, and the keys from x on form a second group.
+ */
 function parseEvents(text: string): readonly HistoryEvent[] {
   return text.split('; ').map((line, index) => {
     const [process, end = '', ...words] = line.split(' ');
@@ -23,7 +26,9 @@ function parseEvents(text: string): readonly HistoryEvent[] {
         return [type, name, number === undefined ? null : Number(number)];
       });
     const type = (end === 'declined' ? 'ok' : end) as HistoryEvent['type'];
-    const event = { index, time: index, process: Number(process), type, f: 'txn', key: 'g', value };
+    const key = (words[1] ?? '') >= 'x' ? 'h' : 'g';
+    const head = { index, time: index, process: Number(process), node: `n${process}` };
+    const event = { ...head, type, f: 'txn', key, value };
     return end === 'declined' ? { ...event, applied: false } : event;
   });
 }
@@ -96,6 +101,37 @@ describe('the workload txn', () => {
       [alone(1, 'if b 9, write a 3', 'declined'), alone(2, 'read a 3')],
       ['read-committed'],
     ],
+    [
+      'a failed comparison with the current value',
+      [alone(1, 'if a 1, if c, write a 3', 'declined')],
+      ['strong-snapshot-isolation'],
+    ],
+    [
+      'a failed comparison with its own write',
+      [alone(0, 'if a 1, write a 3', 'declined')],
+      ['read-atomic'],
+    ],
+    [
+      'a failed comparison with its own write, which followed one through another node',
+      [alone(1, 'write a 3'), alone(1, 'if a 3, write a 4', 'declined')],
+      ['strong-session-snapshot-isolation'],
+    ],
+    [
+      'a failed comparison of a key that nobody wrote',
+      [alone(1, 'if c, write c 3', 'declined')],
+      ['read-committed'],
+    ],
+    ['one wrong comparison of two', [alone(0, 'if a 1, if b 1, write a 3', 'declined')], []],
+    [
+      'a failed comparison after a write of unknown outcome',
+      [alone(1, 'write a 3', 'info'), alone(0, 'write a 4'), alone(0, 'if a 4', 'declined')],
+      [],
+    ],
+    [
+      'a failed comparison during which the value was replaced and restored',
+      ['0 invoke if a 1', alone(1, 'delete a'), alone(1, 'write a 1'), '0 declined if a 1'],
+      [],
+    ],
     ['a read of a value that nobody wrote', [alone(1, 'read a 7')], ['read-uncommitted']],
     [
       'repeated values and deletions',
@@ -117,6 +153,21 @@ describe('the workload txn', () => {
     ],
   ])('with %s violates only the levels that forbid it', (_, lines, weakest) =>
     expectRefuted('key-groups', [SETUP, ...lines], weakest),
+  );
+
+  test.each([
+    ['read-atomic', true],
+    ['serializable', true],
+    ['causal', false],
+    ['strong-session-serializable', false],
+  ] as const)(
+    'whose session sees an effect before its cause in another group satisfies %s: %s',
+    async (level, valid) => {
+      const lines = [SETUP, alone(0, 'write x 1'), alone(1, 'read x 1'), alone(1, 'read a')];
+      expect(await judge(parseEvents(lines.join('; ')), level, 'key-groups')).toMatchObject({
+        valid,
+      });
+    },
   );
 
   test.each([
@@ -156,6 +207,20 @@ describe('a bank', () => {
     [
       'the balances before its own transfer',
       [TRANSFER, alone(1, 'read a 5, read b 5')],
+      ['read-atomic'],
+    ],
+    [
+      'older balances than before',
+      [TRANSFER, alone(2, 'read a 3, read b 7'), alone(2, 'read a 5, read b 5')],
+      ['causal'],
+    ],
+    [
+      'the balances before its own transfer, which a declined opening would have written too',
+      [
+        alone(3, 'if a, if b, write a 5, write b 5', 'declined'),
+        TRANSFER,
+        alone(1, 'read a 5, read b 5'),
+      ],
       ['read-atomic'],
     ],
     [
