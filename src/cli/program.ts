@@ -1,6 +1,7 @@
 import { Argument, type Command, Option } from 'commander';
 import { addCompareCommand } from './compare/commands.ts';
 import { addBenchCommand } from './bench/commands.ts';
+import { addBisectCommand } from './bisect/commands.ts';
 import { type Shell, SHELLS } from './completion/shells.ts';
 import { translateMaelstromFlags } from './maelstrom-aliases.ts';
 import type { DoctorFlags } from '../experiments/doctor/doctor.ts';
@@ -90,6 +91,7 @@ export function addCommands(
   const context = { ...hooks, program, argv, setExit };
   addHuntCommand(context);
   addNightlyCommand(context);
+  addBisectCommand(context);
   addSimCommand(context);
   program.commandsGroup('Check recorded histories:');
   addHistoryCommands(context, names);

@@ -575,6 +575,14 @@ export const ERROR_TEXTS: ErrorTexts = {
   E415: ['a piped history has its first transaction so late that Gong would have to read it twice'],
   E416: ['a read of 0 in the history may mean a written value or an absent key'],
   E417: ['--bisect has no replay file with a measured rate, or is combined with --until-failure'],
+  E418: [
+    'gong bisect has no replay file of a finding, or no range of commits',
+    'run the command from the summary in your project; --good must be older than --bad',
+  ],
+  E419: [
+    'git failed in the temporary clone of gong bisect',
+    'correct the cause that git names, or fetch the history yourself',
+  ],
   E420: [
     'the digest of a nightly run was not sent to the webhook',
     'check the URL in GONG_DIGEST_WEBHOOK and the proxy variables',

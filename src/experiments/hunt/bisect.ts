@@ -13,7 +13,8 @@ import {
   sendStart,
 } from '../control.ts';
 import { parseIntegerFlag } from '../../plan/flags/flag-values.ts';
-import { readReplayFile } from '../../plan/replay-file.ts';
+import { readReplayFile, type ReplayFile } from '../../plan/replay-file.ts';
+import type { FindingIdentity } from '../../results/finding.ts';
 import { INTERRUPT_MESSAGE } from '../run/run.ts';
 import { judgeReplay, type ReplayOutcome } from './replay.ts';
 import { countPassesToConfirm } from './reproduce.ts';
@@ -51,6 +52,50 @@ export function judgeCommit(
   return outcomes.length - passes >= Math.max(UNDECIDED_RUNS_MAX, passes + 1) ? 'skip' : undefined;
 }
 
+export type Judge = (outcomes: readonly ReplayOutcome[]) => BisectVerdict | undefined;
+
+export interface CheckoutJudgement {
+  readonly verdict: BisectVerdict;
+  readonly runs: number;
+  readonly passed: number;
+  /** The runs that showed the finding. */
+  readonly failed: number;
+  /** The reason of the last run that did not pass. */
+  readonly why: string | undefined;
+}
+
+/** Replays a finding in the working directory until `judge` has a verdict. An interruption gives `skip`. */
+export async function judgeCheckout(
+  replay: ReplayFile & { readonly finding: FindingIdentity },
+  given: GivenOptions,
+  judge: Judge,
+  control: ExperimentControl,
+  run: typeof runScheduleFile = runScheduleFile,
+): Promise<CheckoutJudgement> {
+  const { finding, terms, options } = replay;
+  const flags = { html: false, ...omitOptions(given, ['bisect', 'json', 'open']) };
+  const outcomes: ReplayOutcome[] = [];
+  let [verdict, why]: [BisectVerdict | undefined, string | undefined] = [undefined, undefined];
+  while (verdict === undefined) {
+    const result = await run(
+      { options: { ...options, ...given }, flags, kind: finding.kind },
+      control.signal,
+    );
+    const { outcome } = judgeReplay({ finding, terms }, result);
+    if (control.signal.aborted) break;
+    outcomes.push(outcome);
+    if (outcome !== 'passed') why = result.why ?? outcome;
+    const detail = outcome === 'passed' ? '' : `: ${why}`;
+    sendNote(control, `run ${outcomes.length}: ${outcome}${escapeToOneLine(detail)}\n`);
+    // A further run of a commit that cannot start would end the same way.
+    const isBroken = result.exit === EXIT.usage || result.exit === EXIT.bug;
+    verdict = isBroken && outcomes.length === 1 ? 'skip' : judge(outcomes);
+  }
+  const count = (wanted: ReplayOutcome): number => outcomes.filter((one) => one === wanted).length;
+  const counts = { runs: outcomes.length, passed: count('passed'), failed: count('recurred') };
+  return { verdict: verdict ?? 'skip', ...counts, why };
+}
+
 /**
  * `gong run --schedule REPLAY --bisect COMMITS`: decides whether the checkout has the finding of a replay file.
  *
@@ -81,38 +126,23 @@ export async function runBisectPredicate(
     return { exit: EXIT.pass };
   }
   sendStart(control, INTERRUPT_MESSAGE);
-  const { finding, terms, options } = replay;
-  const flags = { html: false, ...omitOptions(given, ['bisect', 'json', 'open']) };
-  const outcomes: ReplayOutcome[] = [];
-  let [verdict, why]: [BisectVerdict | undefined, string | undefined] = [undefined, undefined];
-  while (verdict === undefined) {
-    const result = await run(
-      { options: { ...options, ...given }, flags, kind: finding.kind },
-      control.signal,
-    );
-    const { outcome } = judgeReplay({ finding, terms }, result);
-    const interruption = interruptExit(control.signal);
-    if (interruption !== undefined) return { exit: interruption };
-    outcomes.push(outcome);
-    if (outcome !== 'passed') why = result.why ?? outcome;
-    const detail = outcome === 'passed' ? '' : `: ${why}`;
-    sendNote(control, `run ${outcomes.length}: ${outcome}${escapeToOneLine(detail)}\n`);
-    // A further run of a commit that cannot start would end the same way.
-    const isBroken = result.exit === EXIT.usage || result.exit === EXIT.bug;
-    verdict = isBroken && outcomes.length === 1 ? 'skip' : judgeCommit(outcomes, needed);
-  }
+  const { finding } = replay;
+  const judge: Judge = (outcomes) => judgeCommit(outcomes, needed);
+  const judged = await judgeCheckout({ ...replay, finding }, given, judge, control, run);
+  const interruption = interruptExit(control.signal);
+  if (interruption !== undefined) return { exit: interruption };
+  const { verdict, runs, passed, why } = judged;
   const exit = { good: EXIT.pass, bad: EXIT.violation, skip: EXIT.provedNothing }[verdict];
-  const passed = outcomes.filter((one) => one === 'passed').length;
   const text = {
     good: `good: ${passed} runs passed`,
-    bad: `bad: run ${outcomes.length} showed ${finding.finding}`,
+    bad: `bad: run ${runs} showed ${finding.finding}`,
     skip: `skip: this commit cannot be tested: ${why ?? exitCodeName(exit)}`,
   }[verdict];
   const json = {
     schema: 1,
     exit: toGitExit(exit),
     verdict,
-    runs: outcomes.length,
+    runs,
     passed,
     passesNeeded: needed,
   };

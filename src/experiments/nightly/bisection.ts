@@ -1,8 +1,8 @@
 import { realpathSync } from 'node:fs';
 import path from 'node:path';
-import { GIT_EXIT } from '../../lib/git-exit.ts';
 import { shellQuote } from '../../lib/text.ts';
 import { countBisectSteps, countPassesToBisect } from '../hunt/bisect.ts';
+import { MEASUREMENT_RUNS } from '../hunt/reproduce.ts';
 import type { ReproductionCounts } from '../hunt/shrink.ts';
 import { countCommits, findRepositoryPrefix } from './commit.ts';
 
@@ -21,7 +21,7 @@ interface BisectionInputs {
   readonly prefix: string;
 }
 
-/** The commands with which git finds the commit that introduced a finding. */
+/** The command that finds the commit that introduced a finding. */
 export interface Bisection extends BisectionInputs {
   readonly commands: readonly string[];
   /** The commits after `good` up to `bad`; null in a shallow checkout. */
@@ -41,7 +41,8 @@ export async function planBisection(
   const inputs = { ...ends, program: locateProgram(), prefix: await findRepositoryPrefix() };
   // Half of the commits after the good end are bad, and fail after a few runs.
   const steps = countBisectSteps(commits ?? ASSUMED_COMMITS) - 1;
-  const runs = passes + (steps / 2) * (passes + replay.counts.runs / replay.counts.failed);
+  const between = (steps / 2) * (passes + replay.counts.runs / replay.counts.failed);
+  const runs = MEASUREMENT_RUNS + passes + between;
   return {
     ...inputs,
     commands: listBisectCommands(inputs),
@@ -55,30 +56,12 @@ function locateProgram(): string {
   return program.split(path.sep).includes('node_modules') ? path.relative('.', program) : program;
 }
 
-/**
- * An older commit may have another version of Gong or none, and its build may delete the results, so
- * the commands copy both. A quiet nightly run does not prove its commit good, so they test that first.
- */
+/** Returns the one command of a bisection. Earlier versions stored several lines of shell. */
 export function listBisectCommands(inputs: BisectionInputs): readonly string[] {
-  const { good, bad, replayFile, build, program, prefix } = inputs;
-  const at = program.indexOf('node_modules');
-  const modules = at < 0 ? undefined : program.slice(0, at + 'node_modules'.length);
-  const gong =
-    modules === undefined ? shellQuote(program) : `"$GONG_BISECT"/${shellQuote(program.slice(at))}`;
-  const predicate = [
-    ...(prefix === '' ? [] : [`cd ${shellQuote(prefix)} || exit ${GIT_EXIT.skip}`]),
-    `(${build ?? 'true'}) || exit ${GIT_EXIT.skip}`,
-    `node ${gong} run --schedule "$GONG_BISECT/replay.json" --results-dir "$GONG_BISECT/results" --bisect "$GONG_COMMITS"`,
-  ].join('; ');
-  return [
-    'export GONG_BISECT="$(mktemp -d)"',
-    `cp ${shellQuote(replayFile)} "$GONG_BISECT/replay.json"`,
-    ...(modules === undefined ? [] : [`cp -RP ${shellQuote(modules)} "$GONG_BISECT"`]),
-    ...(prefix === '' ? [] : ['cd "$(git rev-parse --show-toplevel)"']),
-    'test "$(git rev-parse --is-shallow-repository)" = false || git fetch --unshallow',
-    `export GONG_COMMITS="$(git rev-list --count ${good}..${bad})"`,
-    `predicate=${shellQuote(predicate)}`,
-    `git bisect start ${bad} && git checkout --quiet ${good} && sh -c "$predicate" && git bisect good && git bisect run sh -c "$predicate"`,
-    'git bisect reset',
-  ];
+  const { good, bad, replayFile, build, program } = inputs;
+  const isInstalled = /^(?:\.\.\/)*node_modules\//.test(program);
+  const args = ['bisect', replayFile, '--good', good, '--bad', bad];
+  if (build !== null) args.push('--build', build);
+  const gong = isInstalled ? ['npx', 'gong'] : ['node', program];
+  return [[...gong, ...args].map(shellQuote).join(' ')];
 }

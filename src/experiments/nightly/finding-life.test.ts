@@ -55,7 +55,9 @@ test('a finding is new, then recurring, and fixed only after the passes that its
       again: { runs: 10, failed: 5 },
     },
   ]);
-  expect(first.summary).toMatch(/commit b{12}[^]*commit a{12}[^]*git bisect run/);
+  expect(first.summary).toMatch(
+    /commit b{12}[^]*commit a{12}[^]*bisect \S+ --good a{40} --bad b{40} --build make\n```/,
+  );
 
   const second = await night({ commit: 'c', recurs: () => true });
   expect(second.jobs[0]?.purpose).toBe('replay');

@@ -1,6 +1,6 @@
 import { plural } from '../../lib/text.ts';
 import type { Block } from '../../report/result-page.ts';
-import { ASSUMED_COMMITS } from './bisection.ts';
+import { ASSUMED_COMMITS, listBisectCommands } from './bisection.ts';
 import { formatCommit } from './commit.ts';
 import type { AbsentFinding } from './finding-states.ts';
 import type { NightlyFinding } from './result.ts';
@@ -28,23 +28,25 @@ export function describeLife({ state, since, lastWithout }: NightlyFinding): str
 
 export function buildBisection({ bisection, since }: NightlyFinding): readonly Block[] {
   if (!bisection) return [];
-  const { commits, seconds, build, commands } = bisection;
+  const { commits, seconds, build } = bisection;
   const range =
     commits === null
       ? `if there are ${ASSUMED_COMMITS} commits`
       : `for ${plural(commits, 'commit')}`;
   const caveats = [
-    'They stop if the older commit has the finding too.',
     ...(build === null
-      ? ['Replace (true) with the command that builds the store, or set build in the suite.']
+      ? ['If the store needs a build, add --build COMMAND, or set build in the suite.']
       : []),
     ...(since?.commit?.hasChanges === true
       ? ['The cause may also be among the local changes.']
       : []),
   ];
   return [
-    `These commands let git find the commit, in about ${formatElapsedSeconds(seconds)} ${range}, plus the builds. ${caveats.join(' ')}`,
-    { type: 'command', command: commands },
+    [
+      `Finding the commit takes about ${formatElapsedSeconds(seconds)} ${range}, plus the builds.`,
+      ...caveats,
+    ].join(' '),
+    { type: 'command', command: listBisectCommands(bisection) },
   ];
 }
 

@@ -19,7 +19,7 @@ export interface SuiteConfig {
    * a `threshold` or an option that plans the faults.
    */
   readonly hunt?: boolean | SuiteHunt | undefined;
-  /** The shell command that builds the store. Gong does not run it, but prints it in the commands for `git bisect`. */
+  /** The shell command that builds the store. A nightly run does not run it, but prints it in the command for `gong bisect`. */
   readonly build?: string | undefined;
   /** Groups of `--set` settings to test. Default: `[{}]`, which changes no setting. */
   readonly settings?: readonly Readonly<Record<string, string | number>>[] | undefined;
