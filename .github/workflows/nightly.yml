@@ -5,6 +5,10 @@ on:
   workflow_dispatch:
 permissions:
   contents: read
+# Each branch has one log, so its runs take turns.
+concurrency:
+  group: nightly-${{ github.ref }}
+  cancel-in-progress: false
 jobs:
   night:
     runs-on: ubuntu-latest
@@ -15,8 +19,9 @@ jobs:
       matrix:
         shard: [1, 2, 3, 4]
     steps:
+      # The history tells a fix from an old commit whose job runs again.
       - uses: actions/checkout@v6
-        with: { persist-credentials: false }
+        with: { persist-credentials: false, fetch-depth: 0 }
       - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
       - run: npm ci
@@ -24,8 +29,8 @@ jobs:
       - uses: actions/cache/restore@v5
         with:
           path: results/nights/log.jsonl
-          key: nights-${{ github.run_id }}-${{ github.run_attempt }}
-          restore-keys: nights-
+          key: nights:${{ github.ref_name }}:${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: 'nights:${{ github.ref_name }}:'
       - run: node src/cli/gong.mjs nightly --config .github/nights.json --shard ${{ matrix.shard }}/4
       - uses: actions/upload-artifact@v6
         if: always()
@@ -112,13 +117,19 @@ jobs:
       - run: npm ci
       - uses: actions/download-artifact@v7
         with: { pattern: night-*, path: parts }
+      # If only this job runs again, its shards lack the nights since.
+      - uses: actions/cache/restore@v5
+        with:
+          path: results/nights/log.jsonl
+          key: nights:${{ github.ref_name }}:${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: 'nights:${{ github.ref_name }}:'
       - run: node src/cli/gong.mjs merge parts
       # The log matters most after a failure.
       - uses: actions/cache/save@v5
         if: always()
         with:
           path: results/nights/log.jsonl
-          key: nights-${{ github.run_id }}-${{ github.run_attempt }}
+          key: nights:${{ github.ref_name }}:${{ github.run_id }}-${{ github.run_attempt }}
       - uses: actions/upload-artifact@v6
         if: always()
         with:

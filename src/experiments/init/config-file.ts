@@ -36,10 +36,7 @@ export function generateConfigFile(suite: StarterSuiteOptions): string {
     'hunt: true,',
     ...(build === undefined
       ? []
-      : [
-          '// A new finding prints this command as part of those for git bisect.',
-          `build: ${literal(build)},`,
-        ]),
+      : ['// gong bisect runs this command at each commit.', `build: ${literal(build)},`]),
     `budget: '${computeBudgetMinutes(suite)}m',`,
   ];
   return `import { defineConfig } from 'gong/config';

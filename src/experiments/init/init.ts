@@ -12,7 +12,13 @@ import {
   generateConfigFile,
   type StarterSuiteOptions,
 } from './config-file.ts';
-import { guessBuildCommand, listWorkflowNeeds } from './project.ts';
+import {
+  guessBuildCommand,
+  ignoreResults,
+  listWorkflowNeeds,
+  locateFromProject,
+  readProjectLayout,
+} from './project.ts';
 import { TARGET_MODULE_FILE_NAME } from './suite.ts';
 import { type CiService, CI_WORKFLOW_TEMPLATES } from './workflow.ts';
 import { type ExperimentControl, type ExperimentResult, sendNote, sendText } from '../control.ts';
@@ -46,8 +52,15 @@ export async function runInitCommand(
   const { targetText } = setup;
   const buildCommand = setup.start === undefined ? undefined : guessBuildCommand(setup.start);
   const suite = { ...setup.suite, build: buildCommand };
-  const workflow = ci && CI_WORKFLOW_TEMPLATES[ci];
+  const layout = await readProjectLayout();
+  const template = ci && CI_WORKFLOW_TEMPLATES[ci];
+  // CI reads workflows only at the root of the repository.
+  const workflow = template && {
+    ...template,
+    path: locateFromProject(layout, template.locate(layout.prefix)),
+  };
   const sizing = {
+    ...layout,
     budgetMinutes: computeBudgetMinutes(suite),
     usesNamespaces: STARTABLE_CLUSTERS.get(flags.cluster ?? '')?.namespaces !== undefined,
     usesDocker: needsDocker(flags),
@@ -62,11 +75,13 @@ export async function runInitCommand(
     ...(workflow === undefined ? [] : [{ path: workflow.path, text: workflow.generate(sizing) }]),
   ];
   for (const file of files) sendText(control, `${writeIfAbsent(file.path, file.text)}\n`);
+  const ignored = await ignoreResults();
+  if (ignored !== undefined) sendText(control, `${ignored}\n`);
   if (existing !== undefined) sendText(control, formatExistingConfigWarning(existing, suite));
-  if (workflow?.note !== undefined) sendText(control, `${workflow.note}\n`);
+  if (workflow?.note !== undefined) sendText(control, `${workflow.note(layout.prefix)}\n`);
   const build = { isNeeded: setup.start !== undefined, command: buildCommand };
   const needs = workflow && [
-    ...listWorkflowNeeds(workflow.path, build),
+    ...listWorkflowNeeds(workflow.path, layout, build),
     ...workflow.listRunnerNeeds(sizing),
   ];
   for (const need of needs ?? []) sendText(control, `note: ${need}\n`);

@@ -15,5 +15,11 @@ test.each([
   const previous = process.cwd();
   process.chdir(project.root);
   onTestFinished(() => process.chdir(previous));
-  expect(listWorkflowNeeds('ci.yml', { isNeeded: false, command: undefined }).join()).toMatch(note);
+  expect(
+    listWorkflowNeeds(
+      'ci.yml',
+      { prefix: '', lockFile: 'package-lock.json' },
+      { isNeeded: false, command: undefined },
+    ).join(),
+  ).toMatch(note);
 });

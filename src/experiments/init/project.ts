@@ -1,5 +1,53 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { makeFileWriteError } from '../../results/write-error.ts';
+import { findRepositoryPrefix, queryGit } from '../nightly/commit.ts';
+
+/** Where the project lies in its repository. */
+export interface ProjectLayout {
+  /** The path of the project below the root, with a final slash; empty at the root. */
+  readonly prefix: string;
+  /** The path of npm's lock file below the root; undefined if there is none. */
+  readonly lockFile: string | undefined;
+}
+
+const LOCK_FILES = ['npm-shrinkwrap.json', 'package-lock.json'];
+const IGNORE_FILE = '.gitignore';
+
+/** Turns a path below the root of the repository into one from the working directory. */
+export function locateFromProject({ prefix }: Pick<ProjectLayout, 'prefix'>, file: string): string {
+  return path.relative(`/${prefix}`, `/${file}`);
+}
+
+/** The lock file of a workspace is in a folder above the project. */
+export async function readProjectLayout(): Promise<ProjectLayout> {
+  const prefix = await findRepositoryPrefix();
+  const lockFile = prefix
+    .split('/')
+    .flatMap((_, i, names) => LOCK_FILES.map((name) => path.join(...names.slice(0, -1 - i), name)))
+    .find((file) => existsSync(locateFromProject({ prefix }, file)));
+  return { prefix, lockFile };
+}
+
+/**
+ * Keeps the results out of git, and returns a line for the user unless git already ignores them.
+ *
+ * @throws UserError (`infrastructure`, GONG-E041)
+ */
+export async function ignoreResults(): Promise<string | undefined> {
+  if ((await queryGit('.', 'check-ignore', '--no-index', 'results/nights')) !== undefined)
+    return undefined;
+  try {
+    const text = existsSync(IGNORE_FILE) ? readFileSync(IGNORE_FILE, 'utf8') : '';
+    // Outside a repository, git cannot tell.
+    if (/^!?\/?results\/?\s*$/m.test(text)) return undefined;
+    // Without the first slash, the pattern would hide source folders of that name too.
+    appendFileSync(IGNORE_FILE, `${/[^\n]$/.test(text) ? '\n' : ''}/results/\n`);
+  } catch (cause) {
+    throw makeFileWriteError(IGNORE_FILE, cause);
+  }
+  return `added /results/ to ${IGNORE_FILE}`;
+}
 
 /** The file that identifies each build tool, and the usual command of that tool. */
 const BUILD_COMMANDS: readonly (readonly [file: string, command: string])[] = [
@@ -27,10 +75,11 @@ export function guessBuildCommand(start: string): string | undefined {
 /** Lists the steps without which the generated workflow would fail. */
 export function listWorkflowNeeds(
   workflow: string,
+  layout: ProjectLayout,
   build: { readonly isNeeded: boolean; readonly command: string | undefined },
 ): readonly string[] {
   const needs: string[] = [];
-  const lockFile = ['npm-shrinkwrap.json', 'package-lock.json'].find((name) => existsSync(name));
+  const lockFile = layout.lockFile && locateFromProject(layout, layout.lockFile);
   if (lockFile === undefined) {
     needs.push(
       `${workflow} runs npm ci, which needs package.json and package-lock.json. ` +

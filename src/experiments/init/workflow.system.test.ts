@@ -10,6 +10,7 @@ import { CI_WORKFLOW_TEMPLATES } from './workflow.ts';
 const ROOT = path.resolve(import.meta.dirname, '../../..');
 const INPUTS = { budgetMinutes: 20, usesNamespaces: true };
 const GITHUB = CI_WORKFLOW_TEMPLATES.github.generate(INPUTS);
+const PREFIXES = ['services/kv/', "the store's #1: code/"];
 const OWN = '.github/workflows';
 
 // The package's ES module build fails to load.
@@ -34,7 +35,7 @@ interface Step {
   readonly uses?: string;
   readonly run?: string;
   readonly env?: { readonly GONG_REQUIRE?: string };
-  readonly with?: { readonly path?: string };
+  readonly with?: { readonly path?: string; readonly 'cache-dependency-path'?: string };
 }
 
 function listSteps(text: string): readonly Step[] {
@@ -50,13 +51,19 @@ function listSteps(text: string): readonly Step[] {
 function listGitlabJobs(
   text: string,
   source: string,
-  { inputs = {}, stages = ['test'] }: { inputs?: object; stages?: readonly string[] } = {},
+  {
+    inputs = {},
+    stages = ['test'],
+    other,
+  }: { inputs?: object; stages?: readonly string[]; other?: string } = {},
 ): readonly string[] {
   const folder = mkdtempSync(path.join(tmpdir(), 'gong-gitlab-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   execFileSync('git', ['init', '--quiet'], { cwd: folder });
   writeFileSync(path.join(folder, 'gong.yml'), text);
-  const project = { stages, include: [{ local: 'gong.yml', inputs }] };
+  if (other !== undefined) writeFileSync(path.join(folder, 'other.yml'), other);
+  const others = other === undefined ? [] : [{ local: 'other.yml' }];
+  const project = { stages, include: [{ local: 'gong.yml', inputs }, ...others] };
   writeFileSync(path.join(folder, '.gitlab-ci.yml'), JSON.stringify(project));
   execFileSync('git', ['add', '.'], { cwd: folder });
   const reader = path.join(ROOT, 'node_modules/gitlab-ci-local/dist/index.js');
@@ -88,6 +95,19 @@ describe('GitHub workflows', () => {
     },
   );
 
+  test.each(PREFIXES)('actionlint accepts the workflow of a project in %s', async (prefix) => {
+    const text = CI_WORKFLOW_TEMPLATES.github.generate({ ...INPUTS, prefix });
+    expect(await lintGithubWorkflow(text)).toEqual([]);
+    expect(parse(text).defaults.run['working-directory']).toBe(prefix.slice(0, -1));
+    // Actions ignore the working directory.
+    const paths = listSteps(text).flatMap(({ uses, with: inputs }) =>
+      uses?.includes('setup-node')
+        ? (inputs?.['cache-dependency-path'] ?? '')
+        : (inputs?.path?.trim().split('\n') ?? []),
+    );
+    expect(paths.filter((one) => !one.replace(/^!/, '').startsWith(prefix))).toEqual([]);
+  });
+
   test.each(own)('%s permits user namespaces as gong init does, and requires them', (_, text) => {
     const permit = listSteps(GITHUB).find(({ run }) => run?.includes('apparmor'));
     const { jobs } = parse(text) as { jobs: Record<string, { steps: Step[] }> };
@@ -106,7 +126,7 @@ describe('GitHub workflows', () => {
   test('no upload follows results/latest, which would store the last run twice', () => {
     const uploads = steps.filter(({ uses }) => uses?.startsWith('actions/upload-artifact'));
     expect(new Set(uploads.map((step) => step.with?.path))).toEqual(
-      new Set(['results\n!results/latest\n']),
+      new Set(['results\n!results/latest\n', 'results/nights/log.jsonl']),
     );
   });
 
@@ -138,9 +158,19 @@ describe('the GitLab workflow', () => {
   });
 
   test('a project chooses its stage and merge request pipelines through inputs', () => {
-    const inputs = { stage: 'verify', pipeline: 'merge_request_event' };
+    const inputs = { stage: 'verify', pipeline: 'merge_request_event', 'share-log': true };
     const jobs = listGitlabJobs(text, 'merge_request_event', { inputs, stages: ['verify'] });
     expect(jobs).toEqual(['verify gong-quick']);
+  });
+
+  test('the projects in two subfolders of a repository have a job each', () => {
+    const [first = '', other = ''] = PREFIXES.map((prefix) =>
+      CI_WORKFLOW_TEMPLATES.gitlab.generate({ ...INPUTS, prefix }),
+    );
+    expect(listGitlabJobs(first, 'schedule', { other })).toEqual([
+      'test gong-services-kv-night',
+      expect.stringMatching(/^test gong-the-store.*-night$/),
+    ]);
   });
 
   test('the GitLab schema check detects an unknown keyword', () => {

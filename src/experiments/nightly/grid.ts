@@ -13,6 +13,7 @@ import type { NightlyLog } from './log.ts';
 import type { LoggedRun } from './log-line.ts';
 import { decideNightlyOutcome } from './outcome.ts';
 import type { NightlyResult } from './result.ts';
+import { listSearches } from './searches.ts';
 
 export interface LoggedNight {
   readonly night: string;
@@ -63,7 +64,7 @@ export function buildNightlyGrid(
     const { reasons } = decideNightlyOutcome(runs, []);
     const page = linkToNight(folder, night);
     return (name: string): GridCell | undefined => {
-      const own = runs.filter(({ cell, purpose }) => cell === name && purpose === 'search');
+      const own = listSearches(runs.filter(({ cell }) => cell === name));
       if (own.length === 0) return undefined;
       const worst = reasons.find(({ subject }) => subject === name);
       const href = linkToRunPage((worst ?? own.at(-1))?.directory) ?? page ?? '#earlier';

@@ -9,6 +9,7 @@ import {
   type FailureReason,
   type OverallOutcome,
 } from '../outcome/outcome.ts';
+import { identifyHunt } from './searches.ts';
 
 /**
  * Derives the exit code and reasons of a nightly run from its log.
@@ -80,6 +81,7 @@ function toRunOutcome(run: LoggedRun): RunOutcome {
     why: explained ?? finding,
     directory,
     task: JSON.stringify([cell, seeds ?? seed]),
+    partOf: identifyHunt(run),
     excused,
   };
 }

@@ -26,6 +26,7 @@ import { hasTestedStore, NightlyLog } from './log.ts';
 import type { LoggedRun } from './log-line.ts';
 import { readNightlyResult } from './read-shard.ts';
 import type { NightlyFinding, NightlyResult } from './result.ts';
+import { listSearches } from './searches.ts';
 import { evaluateSelfTests } from './self-test-results.ts';
 import {
   describeCommit,
@@ -82,7 +83,7 @@ function buildNightlyPage(
   } = result;
   const nights = listNightsUpTo(result, log);
   const [current, ...earlier] = nights;
-  const searches = current.runs.filter(({ purpose }) => purpose === 'search');
+  const searches = listSearches(current.runs);
   const grid = buildNightlyGrid(result, nights, folder);
   const buildFindings = (isRecurring: boolean): readonly Block[] =>
     findings
@@ -143,9 +144,9 @@ function buildNightlyPage(
 
 function buildFinding(finding: NightlyFinding, folder: string): Block {
   const { name, sentence, diagnosis, again, runs } = finding;
-  const links = runs.slice(0, SHOWN_RUNS_MAX).map(({ cell, seed, directory }) => ({
-    content: renderLink(`${cell}, seed ${seed}`, linkToRun(folder, directory)),
-    text: `${cell}, seed ${seed}: ${directory ?? 'no directory'}`,
+  const links = runs.slice(0, SHOWN_RUNS_MAX).map((run) => ({
+    content: renderLink(labelRun(run, runs), linkToRun(folder, run.directory)),
+    text: `${labelRun(run, runs)}: ${run.directory ?? 'no directory'}`,
   }));
   const more = runs.length - links.length;
   const place = runs.find((run) => run.finding === name && run.place !== undefined)?.place;
@@ -163,6 +164,17 @@ function buildFinding(finding: NightlyFinding, folder: string): Block {
     { type: 'list', items: [...links, ...(more > 0 ? [`and ${more} more`] : [])] },
   ];
   return { type: 'finding', tone: 'bad', title: titleFinding(finding), content };
+}
+
+/** The replays of a finding share their seed, as do the trials of a hunt, so they are numbered. */
+function labelRun(run: LoggedRun, all: readonly LoggedRun[]): string {
+  const { cell, seed, purpose } = run;
+  const alike = all.filter(
+    (one) => one.cell === cell && one.seed === seed && one.purpose === purpose,
+  );
+  const number = alike.length > 1 ? ` ${alike.indexOf(run) + 1}` : '';
+  if (purpose === 'search') return `${cell}, seed ${seed}${number && `, failure${number}`}`;
+  return `${cell}, seed ${seed}, ${purpose === 'control' ? 'self-test' : purpose}${number}`;
 }
 
 function describeSites(searches: readonly LoggedRun[]): readonly string[] {
@@ -234,7 +246,7 @@ function renderNights(nights: readonly LoggedNight[], folder: string): Markup {
       { title: 'planted bugs detected', isNumeric: true },
     ],
     rows: nights.slice(0, LISTED_PAST_RUNS_MAX).map(({ night, runs }) => {
-      const searches = runs.filter(({ purpose }) => purpose === 'search');
+      const searches = listSearches(runs);
       const { controls } = evaluateSelfTests(runs, []);
       const found = groupRunsByFinding(runs).map(({ name }) => name);
       const quiet = runs.some(hasTestedStore)

@@ -22,6 +22,7 @@ import {
   summarizeNightlyRun,
   withWorstExitCode,
 } from './result.ts';
+import { listSearches } from './searches.ts';
 
 export interface LoadedShardResult {
   readonly folder: string;
@@ -148,13 +149,18 @@ function isNightlyRunName(night: string): boolean {
 
 /** A run that was interrupted, resumed and killed has a report without its later results. */
 function isReportUpToDate(
-  { cells, supersededRuns = 0 }: StoredNightlyResult,
+  { cells, findings, supersededRuns = 0 }: StoredNightlyResult,
   runs: readonly LoggedRun[],
   marks: readonly NightlyStartOrEndEntry[],
 ): boolean {
   const reported = cells.reduce((sum, cell) => sum + cell.runs, supersededRuns);
-  const logged = runs.filter(({ purpose }) => purpose === 'search').length;
-  return reported >= logged || marks.some(({ type }) => type === 'end');
+  // Earlier versions also counted the findings of a hunt as runs, so their count alone proves too little.
+  const countFailures = (all: readonly LoggedRun[]): number =>
+    all.filter(({ purpose, finding }) => purpose === 'search' && finding !== undefined).length;
+  const hasAll =
+    reported >= listSearches(runs).length &&
+    countFailures(findings.flatMap((one) => one.runs)) >= countFailures(runs);
+  return hasAll || marks.some(({ type }) => type === 'end');
 }
 
 function rebuildFromLog(

@@ -16,6 +16,7 @@ import {
   type OverallOutcome,
 } from '../outcome/outcome.ts';
 import { decideNightlyOutcome, abandonedTargetReasons } from './outcome.ts';
+import { listSearches } from './searches.ts';
 import { evaluateSelfTests, type SelfTestResults } from './self-test-results.ts';
 import type { Shard } from '../../lib/shard.ts';
 
@@ -136,7 +137,7 @@ export function summarizeNightlyRun(
     ...power,
     // A resumed nightly run may include combinations that the suite no longer has.
     cells: [...new Set([...cells, ...searches.map(({ cell }) => cell)])].map((cell) => {
-      const own = searches.filter((run) => run.cell === cell);
+      const own = listSearches(runs.filter((run) => run.cell === cell));
       const lastAt = (own.at(-1) ?? lastRuns.get(cell))?.at ?? null;
       return withWorstExitCode({ cell, runs: own.length, exit: null, why: null, lastAt }, outcome);
     }),

@@ -41,6 +41,8 @@ export interface RunOutcome {
   readonly directory?: string | null | undefined;
   /** Runs with the same task are attempts at the same work. Absent if the run is never retried. */
   readonly task?: string | undefined;
+  /** Outcomes with the same value count as one run, such as a hunt and its findings. */
+  readonly partOf?: string | undefined;
   readonly excused?: readonly ExcusedAnomalyCount[] | undefined;
 }
 
@@ -165,7 +167,7 @@ function collectFailureReasons(
       exit,
       subject,
       text: first?.why ?? (first?.exit === null ? 'the run was killed' : ''),
-      runs: { count: failed.length, of: runs.length },
+      runs: { count: countRuns(failed), of: countRuns(runs) },
       ...optionalDirectoryField(first),
     };
   });
@@ -185,8 +187,12 @@ function collectExcusedViolations(
     const [count, loss] = [each.reduce((sum, one) => sum + one.count, 0), mergeExcusedLosses(each)];
     return { kind, count, excuse: each[0]?.excuse, ...(loss && { loss }) };
   });
-  const counts = { count: affected.length, of: runs.length };
+  const counts = { count: countRuns(affected), of: countRuns(runs) };
   return [{ subject, runs: counts, anomalies, ...optionalDirectoryField(affected[0]) }];
+}
+
+function countRuns(runs: readonly RunOutcome[]): number {
+  return new Set(runs.map(({ partOf }, index) => partOf ?? index)).size;
 }
 
 function optionalDirectoryField(run: RunOutcome | undefined): { readonly directory?: string } {

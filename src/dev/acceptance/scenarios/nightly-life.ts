@@ -13,7 +13,7 @@ export const nightlyLife: Scenario = {
   name: 'nightly-life',
   promise:
     'a finding whose replay fails only in some runs is new, recurring and then fixed, and the ' +
-    'printed commands name its commit among 16, of which one does not build',
+    'printed command names its commit among 16, of which one does not build',
   nightlyOnly: 'its search must succeed within a time budget',
   isLengthy: true,
   async run({ id, isShort, log }) {
@@ -72,7 +72,7 @@ export const nightlyLife: Scenario = {
     must(stdout.includes(`${culprit} is the first bad commit`), stdout);
     const { failed, runs } = found.again ?? {};
     log(
-      `the replay failed ${failed} of ${runs}; git named the commit in ${Math.round(seconds)} s, against an estimate of ${found.bisection?.seconds} s`,
+      `the replay failed ${failed} of ${runs}; gong bisect named the commit in ${Math.round(seconds)} s, against an estimate of ${found.bisection?.seconds} s`,
     );
 
     const second = await runNight('2m');

@@ -96,14 +96,15 @@ interface CiJob {
   /** The commands of a GitLab job. */
   readonly script?: readonly string[];
   /** The steps of a GitHub job. */
-  readonly steps?: readonly { readonly run?: string }[];
+  readonly steps?: readonly { readonly run?: string; readonly if?: string }[];
 }
 
-/** Returns the commands of each job of a workflow, by the name of the job. */
+/** Returns the commands of each job of a workflow, by its name. The conditional step needs GitHub's API. */
 function listJobs(workflow: string): readonly (readonly [string, readonly string[]])[] {
   const document = parseAllDocuments(workflow).at(-1)?.toJS();
   return Object.entries<CiJob>(document.jobs ?? document).flatMap(([name, { script, steps }]) => {
-    const commands = script ?? steps?.flatMap(({ run }) => run ?? []);
+    const commands =
+      script ?? steps?.flatMap((step) => (step.if === undefined ? (step.run ?? []) : []));
     return commands === undefined ? [] : [[name, commands] as const];
   });
 }
@@ -129,8 +130,9 @@ async function checkCiJobs(parent: string, { id, log }: ScenarioContext): Promis
       git init; git add .; git -c user.name=test -c user.email=test@localhost commit -m test`,
       project,
     );
-    const jobs = listJobs(await readFile(path.join(project, template.path), 'utf8'));
-    must(jobs.length === 2, `${template.path} has ${jobs.length} jobs`);
+    const file = template.locate('');
+    const jobs = listJobs(await readFile(path.join(project, file), 'utf8'));
+    must(jobs.length === 2, `${file} has ${jobs.length} jobs`);
     for (const [name, commands] of jobs) {
       const script = commands.join('\n').replace(/gong nightly.*/, 'gong nightly --budget 1m');
       must(!script.includes('sudo'), `${name} would change this machine:\n${script}`);

@@ -26,9 +26,9 @@ test('a night reads the commit and its local changes, and else the variables of 
   using project = new ScratchProject();
   const { cwd, commits } = createClone(project, ['fine']);
   writeFileSync(path.join(cwd, 'untracked'), '');
-  expect(await readCommit(cwd, {})).toEqual({ id: commits[0], hasChanges: false });
+  expect(await readCommit(cwd, {})).toMatchObject({ id: commits[0], hasChanges: false });
   writeFileSync(path.join(cwd, 'source'), 'changed');
-  expect(await readCommit(cwd, {})).toEqual({ id: commits[0], hasChanges: true });
+  expect(await readCommit(cwd, {})).toMatchObject({ id: commits[0], hasChanges: true });
   expect(await readCommit(project.root, { GITHUB_SHA: 'f'.repeat(40) })).toEqual({
     id: 'f'.repeat(40),
     hasChanges: null,
