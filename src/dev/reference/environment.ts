@@ -122,6 +122,10 @@ export const ENVIRONMENT_VARIABLES: readonly EnvironmentVariables[] = [
     names: ['GITHUB_SHA', 'CI_COMMIT_SHA', 'GIT_COMMIT'],
     about: 'The commit that `gong bench` records if the working directory has none',
   },
+  {
+    names: ['GITHUB_REF_NAME', 'CI_COMMIT_REF_NAME'],
+    about: 'The branch that a nightly run records if git names none',
+  },
   { names: ['BROWSER'], about: 'The program that `--open` starts' },
   { names: ['NO_COLOR', 'FORCE_COLOR'], about: 'Turn colored output off or on', isIndirect: true },
   {
@@ -162,6 +166,7 @@ export const INTERNAL_VARIABLES: readonly string[] = [
   'INIT_CWD',
   'LD_LIBRARY_PATH',
   'NODE_COMPILE_CACHE',
+  'PWD',
 ];
 
 /** The first group of each pattern contains names of variables. */

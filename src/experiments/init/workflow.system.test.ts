@@ -1,10 +1,13 @@
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
+import { ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { changeFiles } from '../../dev/testing/scratch-repository.ts';
 import { CI_WORKFLOW_TEMPLATES } from './workflow.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../../..');
@@ -119,6 +122,30 @@ describe('GitHub workflows', () => {
       const at = job.steps.findIndex(({ env }) => env?.GONG_REQUIRE?.split(',').includes('netns'));
       expect(job.steps.slice(0, Math.max(at, 0))).toContainEqual(permit);
     }
+  });
+
+  test("the signal that GitHub sends to a step's shell reaches the nightly run", async () => {
+    using project = new ScratchProject();
+    const program = 'node_modules/.bin/gong';
+    const { run = '' } = listSteps(GITHUB).find((step) => step.run?.endsWith('gong nightly')) ?? {};
+    changeFiles(project.root, {
+      'package.json': '{}',
+      'step.sh': run,
+      [program]: `#!/usr/bin/env node
+        process.on('SIGTERM', () => process.exit(42));
+        setTimeout(() => {}, 60_000);
+        console.log('started');`,
+    });
+    chmodSync(path.join(project.root, program), 0o755);
+    const env = { ...process.env, npm_config_offline: 'true' };
+    const step = spawn('bash', ['-e', 'step.sh'], {
+      cwd: project.root,
+      env,
+      stdio: ['ignore', 'pipe', 'ignore'],
+    });
+    await once(step.stdout, 'data');
+    step.kill('SIGTERM');
+    expect(await once(step, 'exit')).toEqual([42, null]);
   });
 
   const steps = [GITHUB, ...own.map(([, text]) => text)].flatMap(listSteps);

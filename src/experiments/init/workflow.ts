@@ -155,8 +155,8 @@ ${upload('failure()')}
       cancel-in-progress: false
     steps:
 ${prepare('ref_name')}
-      # With exec, the signal of a cancellation reaches Gong, which then saves its reports.
-      - run: exec ${GONG} nightly
+      # With exec and bash, the signal of a cancellation reaches Gong, which then saves its reports.
+      - run: exec ${GONG.replace(' -- ', ' --script-shell=bash -- ')} nightly
         env:
           # Optional: a chat webhook that receives a short summary.
           GONG_DIGEST_WEBHOOK: \${{ secrets.GONG_DIGEST_WEBHOOK }}
