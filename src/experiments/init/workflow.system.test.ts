@@ -1,15 +1,19 @@
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
+import { ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { changeFiles } from '../../dev/testing/scratch-repository.ts';
 import { CI_WORKFLOW_TEMPLATES } from './workflow.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../../..');
 const INPUTS = { budgetMinutes: 20, usesNamespaces: true };
 const GITHUB = CI_WORKFLOW_TEMPLATES.github.generate(INPUTS);
+const PREFIXES = ['services/kv/', "the store's #1: code/"];
 const OWN = '.github/workflows';
 
 // The package's ES module build fails to load.
@@ -34,7 +38,7 @@ interface Step {
   readonly uses?: string;
   readonly run?: string;
   readonly env?: { readonly GONG_REQUIRE?: string };
-  readonly with?: { readonly path?: string };
+  readonly with?: { readonly path?: string; readonly 'cache-dependency-path'?: string };
 }
 
 function listSteps(text: string): readonly Step[] {
@@ -50,13 +54,19 @@ function listSteps(text: string): readonly Step[] {
 function listGitlabJobs(
   text: string,
   source: string,
-  { inputs = {}, stages = ['test'] }: { inputs?: object; stages?: readonly string[] } = {},
+  {
+    inputs = {},
+    stages = ['test'],
+    other,
+  }: { inputs?: object; stages?: readonly string[]; other?: string } = {},
 ): readonly string[] {
   const folder = mkdtempSync(path.join(tmpdir(), 'gong-gitlab-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   execFileSync('git', ['init', '--quiet'], { cwd: folder });
   writeFileSync(path.join(folder, 'gong.yml'), text);
-  const project = { stages, include: [{ local: 'gong.yml', inputs }] };
+  if (other !== undefined) writeFileSync(path.join(folder, 'other.yml'), other);
+  const others = other === undefined ? [] : [{ local: 'other.yml' }];
+  const project = { stages, include: [{ local: 'gong.yml', inputs }, ...others] };
   writeFileSync(path.join(folder, '.gitlab-ci.yml'), JSON.stringify(project));
   execFileSync('git', ['add', '.'], { cwd: folder });
   const reader = path.join(ROOT, 'node_modules/gitlab-ci-local/dist/index.js');
@@ -88,6 +98,19 @@ describe('GitHub workflows', () => {
     },
   );
 
+  test.each(PREFIXES)('actionlint accepts the workflow of a project in %s', async (prefix) => {
+    const text = CI_WORKFLOW_TEMPLATES.github.generate({ ...INPUTS, prefix });
+    expect(await lintGithubWorkflow(text)).toEqual([]);
+    expect(parse(text).defaults.run['working-directory']).toBe(prefix.slice(0, -1));
+    // Actions ignore the working directory.
+    const paths = listSteps(text).flatMap(({ uses, with: inputs }) =>
+      uses?.includes('setup-node')
+        ? (inputs?.['cache-dependency-path'] ?? '')
+        : (inputs?.path?.trim().split('\n') ?? []),
+    );
+    expect(paths.filter((one) => !one.replace(/^!/, '').startsWith(prefix))).toEqual([]);
+  });
+
   test.each(own)('%s permits user namespaces as gong init does, and requires them', (_, text) => {
     const permit = listSteps(GITHUB).find(({ run }) => run?.includes('apparmor'));
     const { jobs } = parse(text) as { jobs: Record<string, { steps: Step[] }> };
@@ -101,12 +124,36 @@ describe('GitHub workflows', () => {
     }
   });
 
+  test("the signal that GitHub sends to a step's shell reaches the nightly run", async () => {
+    using project = new ScratchProject();
+    const program = 'node_modules/.bin/gong';
+    const { run = '' } = listSteps(GITHUB).find((step) => step.run?.endsWith('gong nightly')) ?? {};
+    changeFiles(project.root, {
+      'package.json': '{}',
+      'step.sh': run,
+      [program]: `#!/usr/bin/env node
+        process.on('SIGTERM', () => process.exit(42));
+        setTimeout(() => {}, 60_000);
+        console.log('started');`,
+    });
+    chmodSync(path.join(project.root, program), 0o755);
+    const env = { ...process.env, npm_config_offline: 'true' };
+    const step = spawn('bash', ['-e', 'step.sh'], {
+      cwd: project.root,
+      env,
+      stdio: ['ignore', 'pipe', 'ignore'],
+    });
+    await once(step.stdout, 'data');
+    step.kill('SIGTERM');
+    expect(await once(step, 'exit')).toEqual([42, null]);
+  });
+
   const steps = [GITHUB, ...own.map(([, text]) => text)].flatMap(listSteps);
 
   test('no upload follows results/latest, which would store the last run twice', () => {
     const uploads = steps.filter(({ uses }) => uses?.startsWith('actions/upload-artifact'));
     expect(new Set(uploads.map((step) => step.with?.path))).toEqual(
-      new Set(['results\n!results/latest\n']),
+      new Set(['results\n!results/latest\n', 'results/nights/log.jsonl']),
     );
   });
 
@@ -138,9 +185,19 @@ describe('the GitLab workflow', () => {
   });
 
   test('a project chooses its stage and merge request pipelines through inputs', () => {
-    const inputs = { stage: 'verify', pipeline: 'merge_request_event' };
+    const inputs = { stage: 'verify', pipeline: 'merge_request_event', 'share-log': true };
     const jobs = listGitlabJobs(text, 'merge_request_event', { inputs, stages: ['verify'] });
     expect(jobs).toEqual(['verify gong-quick']);
+  });
+
+  test('the projects in two subfolders of a repository have a job each', () => {
+    const [first = '', other = ''] = PREFIXES.map((prefix) =>
+      CI_WORKFLOW_TEMPLATES.gitlab.generate({ ...INPUTS, prefix }),
+    );
+    expect(listGitlabJobs(first, 'schedule', { other })).toEqual([
+      'test gong-services-kv-night',
+      expect.stringMatching(/^test gong-the-store.*-night$/),
+    ]);
   });
 
   test('the GitLab schema check detects an unknown keyword', () => {
