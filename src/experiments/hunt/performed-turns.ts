@@ -1,5 +1,3 @@
-import { isInjectedFault } from '../../harness/faults/schedule-file.ts';
-import { EXIT } from '../../lib/exit-codes.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
 import { QUICK_ROUND } from './quick-pass.ts';
 import { scenarioKey } from './rounds.ts';
@@ -30,7 +28,8 @@ export function listPerformedTurns(
   { record, exit }: TrialResult,
   cluster: { readonly isSingleNode: boolean },
 ): readonly PerformedTurn[] {
-  const [hasPassed, hasFailed] = [exit === EXIT.pass, classifyRunExit(exit) === 'failed'];
+  // A trial may fail before its first fault, so a failure alone tests nothing.
+  const hasResult = ['passed', 'failed'].includes(classifyRunExit(exit));
   // An operation that has declined its turn has a reason.
   const started = (record?.faults ?? []).filter(
     (one) => (one.outcome !== 'skipped' || one.reason !== undefined) && !one.isAudit,
@@ -40,13 +39,11 @@ export function listPerformedTurns(
   return [
     ...judgeScenarioRounds(trial, record).map(({ name, hasReachedGoal }) => ({
       key: scenarioKey(name, cluster),
-      isTested: hasFailed || (hasPassed && hasReachedGoal),
+      isTested: hasResult && hasReachedGoal,
     })),
     ...Array.from(kinds, (kind): PerformedTurn => ({
       key: ['faults', kind],
-      isTested: (hasFailed ? started.filter(isInjectedFault) : hasPassed ? effective : []).some(
-        (one) => one.kind === kind,
-      ),
+      isTested: hasResult && effective.some((one) => one.kind === kind),
     })),
   ];
 }

@@ -8,7 +8,7 @@ export type TurnTopic = (typeof TURN_TOPICS)[number];
 export interface Turn {
   readonly count: number;
   readonly lastAt: string;
-  /** The last turn in a failed trial, or in a passed one in which it reached its goal or showed its evidence. */
+  /** The last turn in a passed or failed trial in which it reached its goal or showed its evidence. */
   readonly testedAt?: string | undefined;
 }
 
