@@ -155,10 +155,16 @@ function findFilesNamedInScript(script: string, text: string): readonly string[]
   const [folder, extension] = [path.dirname(script), path.extname(script)];
   const entries = new Set(['.', '..', ...readdirSync(folder)]);
   return [...new Set(extractPathTokens(text))]
-    .flatMap((token) => [token, `${token}${extension}`])
+    .flatMap((token) => [token, `${token}${extension}`, ...listModuleFiles(token, extension)])
     .filter((name) => entries.has(name.split('/').find((part) => part !== '') ?? ''))
     .map((name) => path.join(folder, name))
     .filter(isHashableInputFile);
+}
+
+/** Returns the further files to which an import such as `require('./engine')` may resolve. */
+function listModuleFiles(token: string, extension: string): readonly string[] {
+  if (!/^(?:\.\.?\/)+\w/.test(token) || !/^\.[cm]?[jt]s$/.test(extension)) return [];
+  return [`${token}.js`, `${token}/index.js`, `${token}/index${extension}`];
 }
 
 function extractPathTokens(text: string): readonly string[] {
