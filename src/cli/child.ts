@@ -19,7 +19,10 @@ async function performRequest(request: ChildRequest): Promise<ExitCode> {
   const { executeExperiment } = await import('./execute.ts');
   const { runSimCommand } = await import('../experiments/sim/simulate.ts');
   const flags = { traceLevel: 'story', shrink: true, resultsDir: 'results', ...request.options };
-  return executeExperiment(flags, (control) => runSimCommand(flags, control));
+  const { treatProgressAsHeartbeat } = await import('../experiments/run/heartbeat.ts');
+  return executeExperiment(flags, (control) =>
+    runSimCommand(flags, treatProgressAsHeartbeat(control)),
+  );
 }
 
 await runAsProcess(([request = '', compileCache]) => {

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { addImpliedOptions, addMaelstromDefaults } from '../plan/implied-options.ts';
+import { startHeartbeats } from '../experiments/run/heartbeat.ts';
 import type { RunHooks } from '../experiments/run/record.ts';
 import { performRun } from '../experiments/run/run.ts';
 import { repeatUntilFailure } from '../experiments/run/until-failure.ts';
@@ -37,6 +38,6 @@ export async function runAsChild(given: GivenOptions): Promise<ExitCode> {
   const options = addMaelstromDefaults(addReplayOptions(given) ?? given);
   await enterNamespaces(options, { command: 'run', options }, true);
   return executeExperiment(options, (control) =>
-    performRun({ options, purpose: 'trial' }, control),
+    performRun({ options, purpose: 'trial', hooks: startHeartbeats() }, control),
   );
 }

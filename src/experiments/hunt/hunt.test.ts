@@ -366,6 +366,23 @@ test('a hunt ends after a usage error, or after three trials that could not star
   });
 });
 
+test.each([false, true])(
+  'passes do not outweigh an overdue trial, which ends the hunt if it may have left a fault: %s',
+  async (mayHaveLeftFaults) => {
+    using runs = new FakeRunPerformer();
+    runs.next = ['pass', 'pass', 'infrastructure', 'violation'];
+    const overdue = { sentence: 'an overdue run was killed', mayHaveLeftFaults };
+    const { exit, reasons } = await hunt([0], {
+      async run(...args) {
+        const result = await runs.runTrial(...args);
+        return result.exit === 75 ? { ...result, overdue } : result;
+      },
+    });
+    expect(exit).toBe(mayHaveLeftFaults ? 75 : 1);
+    expect(reasons).toContainEqual({ exit: 75, subject: null, text: overdue.sentence });
+  },
+);
+
 test('a violation in a parallel trial counts although a lesser finding has ended the search', async () => {
   expect(await hunt([3, 1, 3, 0], { jobs: { min: 3, max: 3 } })).toMatchObject({
     exit: 1,

@@ -38,6 +38,7 @@ import {
 } from '../outcome/outcome.ts';
 import { judgeRepeat, kindToReproduce, type Recurrence } from '../outcome/recurrence.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
+import type { Overdue } from '../run/deadline.ts';
 import { findFinalOutage } from '../outcome/outage.ts';
 import type { FailureKind, FindingIdentity } from '../../results/finding.ts';
 
@@ -84,6 +85,8 @@ export interface HuntObserver {
   print(line: string): void;
   /** Called before the finding is shrunk. */
   findingSaved?(finding: HuntFinding): Promise<void>;
+  /** Also called for a run that shrinks a finding. */
+  runOverdue?(overdue: Overdue): void;
 }
 
 interface SavedFailure extends EndedTrial {
@@ -140,6 +143,8 @@ class Hunt {
   #warning: string | null = null;
   #startupNs = TRIAL_STARTUP_NS;
   #startupFailures = 0;
+  /** Whether a killed trial may have left a fault, which would distort every further run. */
+  #mayHaveFaults = false;
   #started = 0;
   #running = 0;
   /** The most trials that have run at once. Shrinking uses as many. */
@@ -275,6 +280,7 @@ class Hunt {
     this.#runningMax = Math.max(this.#runningMax, ++this.#running);
     const result = await run(trial, { directory, defect, kind }, signal);
     this.#running--;
+    if (result.overdue !== undefined) this.#recordOverdue(result.overdue);
     // The directory of the trial is deleted, but its keys stay in a running cluster.
     const { manifest, outcome } = result.record ?? {};
     const ledger = suite === undefined ? this.#directory : path.join(resultsDir, suite);
@@ -292,6 +298,16 @@ class Hunt {
     const isTransient =
       hasWorked && !isRefused && result.hasFailedToStart === true && result.exit === EXIT.usage;
     return { result: isTransient ? { ...result, exit: EXIT.infrastructure } : result, directory };
+  }
+
+  /** Unlike another inconclusive trial, an overdue one is never outweighed: a store that hangs may cause it. */
+  #recordOverdue(overdue: Overdue): void {
+    const { problems } = this.#evidence;
+    if (!problems.some(({ text }) => text === overdue.sentence))
+      problems.push(makeInfraFailureReason(overdue.sentence));
+    this.#request.observer.runOverdue?.(overdue);
+    this.#mayHaveFaults ||= overdue.mayHaveLeftFaults;
+    if (this.#mayHaveFaults) this.#searchEnded.abort();
   }
 
   async #recordInterruption(ended: EndedTrial): Promise<void> {
@@ -472,7 +488,8 @@ class Hunt {
               repeat: (one, times) => this.#repeat(result, one, times),
               jobs: this.#runningMax,
               trialSeconds: result.seconds,
-              secondsLeft: () => (signal.aborted ? 0 : (endNs - this.#elapsedNs()) / SECOND),
+              secondsLeft: () =>
+                signal.aborted || this.#mayHaveFaults ? 0 : (endNs - this.#elapsedNs()) / SECOND,
               report: (line) => observer.print(`  ${line}`),
             }).then((one) =>
               writeReplayFile(directory, { finding: name, kind, ...one }).then(() => one),

@@ -4,7 +4,7 @@ import { AUDITED_RECOVERY_NS, FINAL_RECOVERY_NS } from '../../harness/faults/pla
 import { serializeSchedule } from '../../harness/faults/schedule-file.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
-import { listRunDirectories, type LoadedRunDirectory } from '../../report/index.ts';
+import type { LoadedRunDirectory } from '../../report/index.ts';
 import type { RunJson } from '../../report/json.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
@@ -12,7 +12,13 @@ import { type NamedFailure, nameFailures, readOptionalRunRecord } from '../outco
 import type { RunOutcome } from '../outcome/outcome.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
-import { explainFirstError, runInChildProcess } from '../run/child-run.ts';
+import {
+  type ChildRunResult,
+  explainFirstError,
+  findRunDirectory,
+  runInChildProcess,
+} from '../run/child-run.ts';
+import { type Overdue, toOverdueExit } from '../run/deadline.ts';
 import { alignForConvergence } from '../../plan/flags/convergence-flags.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
 import type { TrialFault } from './schedules.ts';
@@ -50,6 +56,7 @@ export interface TrialResult extends Pick<RunOutcome, 'excused'> {
   readonly why: string | undefined;
   /** True if the nodes exited or did not settle before the load started. */
   readonly hasFailedToStart?: boolean;
+  readonly overdue?: Overdue | undefined;
   /** Undefined if the run left no directory. */
   readonly record: LoadedRunDirectory | undefined;
   /** The result of each workload, also of a single one. Empty if the run left no directory. */
@@ -142,10 +149,26 @@ export async function runScheduleFile(
     ...flags,
   };
   const run = await runChild('run', options, signal);
-  // A killed run prints no result, but may have saved a violation.
-  const isOwn = run.exit === null && flags.schedule?.startsWith(`${flags.resultsDir}${path.sep}`);
-  const [saved] = isOwn ? await listRunDirectories(flags.resultsDir ?? '') : [];
-  const record = await readOptionalRunRecord(run.result?.directory ?? saved);
+  const result = await readTrialResult(run, { honorsPromise, expectsViolations });
+  const { overdue } = run;
+  if (overdue === undefined) return result;
+  const exit = toOverdueExit(result.exit);
+  return {
+    ...result,
+    exit,
+    overdue,
+    ...(exit === EXIT.infrastructure && { why: overdue.sentence }),
+  };
+}
+
+async function readTrialResult(
+  run: ChildRunResult,
+  {
+    honorsPromise,
+    expectsViolations,
+  }: Readonly<Record<'honorsPromise' | 'expectsViolations', boolean>>,
+): Promise<TrialResult> {
+  const record = await readOptionalRunRecord(findRunDirectory(run));
   const { seconds } = run;
   const recorded = toKnownExitCode(run.exit);
   if (record === undefined) {

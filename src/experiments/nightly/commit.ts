@@ -1,10 +1,29 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
+import { realpath } from 'node:fs/promises';
+import path from 'node:path';
 import { promisify } from 'node:util';
 
 /** Git may take seconds on a busy machine, but a hung git must not block the nightly run. */
 const GIT_TIMEOUT_MS = 30_000;
 const COMMIT_PATTERN = /^[\da-f]{40}(?:[\da-f]{24})?$/;
+/**
+ * Prints the full hashes of the changed files. Unlike the text of a patch, they depend neither on the
+ * version and the settings of git, nor on an encoding.
+ */
+const DIFF_ARGS = [
+  '-c',
+  'core.quotePath=true',
+  'diff-index',
+  '--patch',
+  '--unified=0',
+  '--full-index',
+  '--no-renames',
+  '--submodule=short',
+  '--ignore-submodules=untracked',
+  'HEAD',
+];
+const DIFF_HEADER_PATTERN = /^(?:diff --git|index|(?:old|new|new file|deleted file) mode) /;
 
 /** The state of the user's repository. */
 export interface Commit {
@@ -25,6 +44,13 @@ export function isSameCode(one: Commit, other: Commit): boolean {
   return one.changes !== undefined && one.changes === other.changes;
 }
 
+/** Whether two results are known to have tested different files. Release 0.6.0 did not hash its changes. */
+export function isOtherCode(one: Commit, other: Commit): boolean {
+  const lacksHash = ({ hasChanges, changes }: Commit): boolean =>
+    hasChanges === true && changes === undefined;
+  return lacksHash(one) && lacksHash(other) ? one.id !== other.id : !isSameCode(one, other);
+}
+
 /** Returns the output of a command that only reads, or undefined if it fails. */
 export async function queryGit(
   directory: string,
@@ -43,10 +69,15 @@ export function isCommitId(text: unknown): text is string {
   return typeof text === 'string' && COMMIT_PATTERN.test(text);
 }
 
-/** Without git, or in a checkout that git refuses to read, the variables of GitHub and GitLab name the commit. */
+/**
+ * Without git, or in a checkout that git refuses to read, the variables of GitHub and GitLab name the commit.
+ *
+ * @param outputs - the directories that Gong writes. Their files are no code, even if git tracks them
+ */
 export async function readCommit(
   directory = '.',
   env: NodeJS.ProcessEnv = process.env,
+  outputs: readonly string[] = [],
 ): Promise<Commit | undefined> {
   const id = await queryGit(directory, 'rev-parse', '--verify', 'HEAD');
   const namedBranch = env['GITHUB_REF_NAME'] ?? env['CI_COMMIT_REF_NAME'];
@@ -54,7 +85,7 @@ export async function readCommit(
     const named = [env['GITHUB_SHA'], env['CI_COMMIT_SHA']].find(isCommitId);
     return named === undefined ? undefined : { id: named, hasChanges: null, branch: namedBranch };
   }
-  const diff = await queryGit(directory, 'diff-index', '--binary', '--submodule=diff', 'HEAD');
+  const diff = await describeChanges(directory, outputs);
   const branch = await queryGit(directory, 'symbolic-ref', '--quiet', '--short', 'HEAD');
   const date = await queryGit(
     directory,
@@ -71,6 +102,31 @@ export async function readCommit(
     branch: branch ?? namedBranch,
     committedS: Number(date) || undefined,
   };
+}
+
+/** Returns a text that identifies the changes to tracked files; undefined if git fails. */
+async function describeChanges(
+  directory: string,
+  outputs: readonly string[],
+): Promise<string | undefined> {
+  const root = await queryGit(directory, 'rev-parse', '--show-toplevel');
+  if (root === undefined) return undefined;
+  const excluded: string[] = [];
+  for (const output of outputs) {
+    // Git names real paths. A directory that was deleted may still have tracked files.
+    const absolute = path.resolve(await realpath(directory), output);
+    const relative = path.relative(root, await realpath(absolute).catch(() => absolute));
+    if (!/^(?:\.\.(?:\/|$)|$)/.test(relative)) excluded.push(`:(exclude,literal)${relative}`);
+  }
+  const readHeaders = async (...args: readonly string[]): Promise<string[] | undefined> =>
+    (await queryGit(root, ...args))?.split('\n').filter((line) => DIFF_HEADER_PATTERN.test(line));
+  const own = await readHeaders(...DIFF_ARGS, '--', '.', ...excluded);
+  if (own === undefined) return undefined;
+  if (own.length === 0) return '';
+  // Of a submodule with changed files, the lines above show only the name.
+  const inEach = ['submodule', 'foreach', '--quiet', '--recursive', 'git'];
+  const nested = await readHeaders(...inEach, ...DIFF_ARGS);
+  return [...own, ...(nested ?? [])].join('\n');
 }
 
 /** Returns undefined if the checkout is shallow or lacks one of the commits. */

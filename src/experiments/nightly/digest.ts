@@ -73,6 +73,7 @@ export function formatDigest(result: NightlyResult): string {
     ...reasons.flatMap((one) =>
       toneOfExit(one.exit) === 'doubt' ? `Could not test: ${one.text}` : [],
     ),
+    ...(result.notices ?? []),
   ];
   const more = listed.length - LISTED_FINDINGS_MAX;
   const link = ciJobUrl();

@@ -68,11 +68,11 @@ function containsNightlyRuns(directory: string): boolean {
 /** Returns the latest nightly run of each suite, finished or not, newest first. */
 function findLatestNightlyRuns(nights: string): readonly string[] {
   const lines = readLogLines(path.join(nights, LOG_FILE));
-  const merged = new Set(lines.flatMap((line) => (line.type === 'merged' ? line.shards : [])));
-  // A merged log also lists other machines' runs. CI artifacts omit empty directories.
-  const started = lines
-    .flatMap(({ type, night }) => (type === 'begin' ? [night] : []))
-    .filter((night) => !merged.has(night) || existsSync(path.join(nights, night)));
+  const lastMerge = lines.findLastIndex(({ type }) => type === 'merged');
+  // A merged log also lists other machines' runs, even outdated ones. CI artifacts omit empty directories.
+  const started = lines.flatMap(({ type, night }, i) =>
+    type === 'begin' && (i > lastMerge || existsSync(path.join(nights, night))) ? [night] : [],
+  );
   // The names start with a timestamp, so they sort chronologically.
   const newestFirst = [...started, ...listRunsWithReport(nights)].toSorted().toReversed();
   return [...Map.groupBy(newestFirst, parseSuiteName).values()].flatMap((own) => own.slice(0, 1));

@@ -10,6 +10,7 @@ import type { HuntFinding, HuntResult } from '../hunt/result.ts';
 import { saveHunt } from '../hunt/save.ts';
 import { describeTrialLine } from '../hunt/terminal.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
+import type { Overdue } from '../run/deadline.ts';
 import type { Combination } from './combinations.ts';
 import type { HuntSlice, JobResult, NightlyRunJob } from './job.ts';
 import type { HuntSubjects, ReplayContent } from './log-line.ts';
@@ -40,7 +41,9 @@ export async function runHuntJob(
       cell.target + name.slice(prepared.space.base.system.target.name.length);
     const report = async (finding: HuntFinding): Promise<void> =>
       slice.onFinding(toFindingFacts(finding, rename(finding.name)), await readReplay(finding));
+    let overdue: Overdue | undefined;
     const observer: HuntObserver = {
+      runOverdue: (one) => void (overdue = overdue?.mayHaveLeftFaults === true ? overdue : one),
       trialEnded: (ended) => slice.report(`  ${describeTrialLine(ended)}`),
       print: (line) => slice.report(`  ${line}`),
       findingSaved: report,
@@ -60,7 +63,7 @@ export async function runHuntJob(
     for (const one of result.findings) if (one.reproduction !== null) await report(one);
     if (directory !== undefined) await saveHunt(result, directory);
     const facts = { ...toHuntFacts(result), ...(directory !== undefined && { directory }) };
-    return { facts, seconds: measureSeconds() };
+    return { facts: { ...facts, overdue }, seconds: measureSeconds() };
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     const sentence = `${error.code}  ${error.message}: ${error.why.split('\n')[0]}`;

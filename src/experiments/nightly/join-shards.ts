@@ -1,4 +1,5 @@
 import { reproductionRate } from '../hunt/shrink.ts';
+import { formatCommit, isOtherCode } from './commit.ts';
 import { joinHuntCoverage } from './hunt-coverage.ts';
 import { chooseDiagnosis } from './findings.ts';
 import type { PlantedBugDetectionCounts } from './detection-rate.ts';
@@ -60,6 +61,9 @@ export function joinShards(
   const blind = shards.flatMap((each) =>
     each.blind === null ? [] : [`on shard ${formatShard(each.shard)} ${each.blind}`],
   );
+  // Only `--force` joins such shards. Their result belongs to no single commit.
+  const commits = shards.flatMap(({ commit }) => commit ?? []);
+  const isMixed = commits.some((one) => commits.some((other) => isOtherCode(one, other)));
   return {
     schema: 1,
     night,
@@ -85,7 +89,11 @@ export function joinShards(
     problems: [...missing, ...new Set(shards.flatMap(({ problems }) => problems))],
     shard: { index: 1, count: 1 },
     programs: listTestedPrograms(shards.flatMap(({ programs = [] }) => programs)),
-    commit: shards.find(({ commit }) => commit !== undefined)?.commit,
+    commit: isMixed ? undefined : commits[0],
+    notices: [
+      ...(isMixed ? [describeMixedCommits(shards)] : []),
+      ...new Set(shards.flatMap(({ notices = [] }) => notices)),
+    ],
     absentFindings: shards
       .flatMap(({ absentFindings = [] }) => absentFindings)
       .filter(({ name }) => !findings.some((one) => one.name === name)),
@@ -99,6 +107,13 @@ export function joinShards(
 
 export function formatShard({ index, count }: Shard): string {
   return `${index}/${count}`;
+}
+
+function describeMixedCommits(shards: readonly MergeableNightlyResult[]): string {
+  const each = shards.flatMap(({ shard, commit }) =>
+    commit === undefined ? [] : `${formatCommit(commit)} (shard ${formatShard(shard)})`,
+  );
+  return `The shards tested different code: ${each.join(', ')}.`;
 }
 
 function attributeReasonsToShard({

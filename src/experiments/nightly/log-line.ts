@@ -7,6 +7,7 @@ import { isRecord, tryParseJson } from '../../targets/responses.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import type { TestedProgram } from '../../results/program.ts';
 import type { RunSites } from '../../results/storage-coverage.ts';
+import type { Overdue } from '../run/deadline.ts';
 import type { ReplayOutcome } from '../hunt/replay.ts';
 import type { TrialCounts } from '../hunt/result.ts';
 import type { TrialFault } from '../hunt/schedules.ts';
@@ -58,6 +59,8 @@ export interface LoggedRun {
   readonly otherFinding?: NamedFailure;
   /** Whether a signal or an error ended the run while the store was not serving. */
   readonly hasOutage?: boolean;
+  /** Present if the run, or a trial of the hunt, has missed its deadline. */
+  readonly overdue?: Overdue | undefined;
   readonly plantedBug?: string;
   readonly plantedIn?: 'client' | 'node' | 'simulator';
   /** For a self-test: true if `--expect` excused all of its violations. */
@@ -136,6 +139,8 @@ export interface NightlyStartOrEndEntry {
   readonly at: string;
   /** For an `end` mark: the exit code. Logs of earlier versions lack it. */
   readonly exit?: number;
+  /** For a `begin` mark: the state of the user's repository. Logs of earlier versions lack it. */
+  readonly commit?: Commit | undefined;
   /** For a merged nightly run: its original name on the shard's machine. */
   readonly shardNight?: string;
 }
@@ -193,6 +198,7 @@ const RUN_DETAILS_SCHEMA = z.object({
     .partial()
     .extend({ finding: TEXT }),
   hasOutage: z.boolean(),
+  overdue: z.object({ sentence: TEXT, mayHaveLeftFaults: z.boolean() }),
   plantedBug: TEXT,
   plantedIn: TEXT,
   isMasked: z.boolean(),
@@ -260,6 +266,7 @@ const MARK_SCHEMA = z.object({
   shard: TEXT,
   at: TIME,
   exit: z.int().optional(),
+  commit: RUN_DETAILS_SCHEMA.shape.commit.optional(),
   shardNight: NIGHT.optional(),
 });
 

@@ -3,6 +3,7 @@ import { copyFile } from 'node:fs/promises';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { shellQuote } from '../../lib/text.ts';
+import { type Commit, formatCommit, isOtherCode } from './commit.ts';
 import { NightlyLog, readLogLines } from './log.ts';
 import type { ShardMergeEntry } from './log-line.ts';
 import { makeFileWriteError } from '../../results/write-error.ts';
@@ -70,8 +71,10 @@ export async function mergeShards(
     .filter((shard) => outdated.get(shard) === undefined)
     .map(({ result }) => result);
   const names = current.map(({ night }) => night);
-  const night = (names.toSorted()[0] ?? '').replace(/-\d+-of-\d+$/, '');
-  const startedAt = current.map((result) => result.startedAt).toSorted()[0] ?? '';
+  const dated = current.length > 0 ? current : shards.map(({ result }) => result);
+  const [first = ''] = dated.map((result) => result.night).toSorted();
+  const night = first.replace(/-\d+-of-\d+$/, '');
+  const startedAt = dated.map((result) => result.startedAt).toSorted()[0] ?? '';
   const folder = path.join(nights, night);
   const schedules: ScheduleCopies = new Map();
   const moved = shards.map((shard) => {
@@ -132,8 +135,9 @@ function readShards(
 
 /** The failures of an outdated shard still count. Its passes do not. */
 function markShardOutdated(result: MergeableNightlyResult, why: string): MergeableNightlyResult {
-  const { night, problems, cells, reasons } = result;
-  const text = `the shard is outdated: its latest nightly run is ${night}, and ${why}; pass --force to accept it`;
+  const { night, problems, cells, reasons, commit } = result;
+  const on = commit === undefined ? '' : ` on commit ${formatCommit(commit)}`;
+  const text = `the shard is outdated: its latest nightly run is ${night}${on}, and ${why}; pass --force to accept it`;
   const none = { planted: 0, found: 0 };
   return {
     ...addFailureReasons(result, [makeInfraFailureReason(text)]),
@@ -265,8 +269,8 @@ function rejectUnmergedFailedSuites(
 }
 
 /**
- * Explains why a shard is older than the other shards, or returns undefined if it is current. A
- * nightly run whose own directory the user passed is never outdated.
+ * Explains why a shard is older than the other shards, or returns undefined if it is current. For a
+ * nightly run whose own directory the user passed, only the tested code matters.
  *
  * @param merges - the merge marks in the logs of all machines and of the destination
  */
@@ -275,14 +279,20 @@ function explainWhyShardIsOutdated(
   all: readonly LoadedShardResult[],
   merges: readonly ShardMergeEntry[],
 ): string | undefined {
-  if (shard.isNamed) return undefined;
   const order = ({ result }: LoadedShardResult): string => `${result.startedAt} ${result.night}`;
   const later = all.filter((other) => order(other) > order(shard));
   const own = merges.filter(({ shards }) => shards.includes(shard.result.night));
   const companions = new Set(own.flatMap(({ shards }) => shards));
   const isUsed = own.length > 0 && later.some(({ result }) => !companions.has(result.night));
-  if (isUsed || isShardFromEarlierRound(shard, all))
+  if (!shard.isNamed && (isUsed || isShardFromEarlierRound(shard, all)))
     return 'another shard belongs to a later nightly run';
+  const { commit } = shard.result;
+  const isOther = (one: Commit): boolean => commit !== undefined && isOtherCode(commit, one);
+  // Release 0.6.0 resumed a nightly run on any commit.
+  if (shard.commits.some(isOther)) return 'its earlier runs tested other code';
+  const newer = later.flatMap(({ result }) => result.commit ?? []).find(isOther);
+  if (newer !== undefined)
+    return `a later shard tested ${newer.id === commit?.id ? 'other local changes' : `the commit ${formatCommit(newer)}`}`;
   const [target] = later.flatMap((other) => listTargetVersionChanges(shard, other));
   return target === undefined ? undefined : `a later shard tested another version of ${target}`;
 }

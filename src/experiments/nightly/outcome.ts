@@ -5,6 +5,8 @@ import type { LoggedRun } from './log-line.ts';
 import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import {
   type RunOutcome,
+  addFailureReasons,
+  makeInfraFailureReason,
   decideOutcome,
   type FailureReason,
   type OverallOutcome,
@@ -25,11 +27,25 @@ export function decideNightlyOutcome(
   const outcomes = listDecidingRuns(runs).map((run) =>
     toRunOutcome(run.hasOutage === true ? { ...run, exit: stallExit } : run),
   );
-  return decideOutcome(outcomes, [
+  const outcome = decideOutcome(outcomes, [
     ...abandonedTargetReasons(runs),
     ...listInconclusiveHunts(runs),
     ...problems,
   ]);
+  return addFailureReasons(outcome, listOverdueReasons(runs, outcome));
+}
+
+/** Every overdue run counts, even a self-test, a replay or one with a finding. */
+function listOverdueReasons(
+  runs: readonly LoggedRun[],
+  { reasons }: OverallOutcome,
+): readonly FailureReason[] {
+  const texts = runs.flatMap(({ cell, overdue }) =>
+    overdue === undefined || reasons.some(({ text }) => text.includes(overdue.sentence))
+      ? []
+      : `${cell}: ${overdue.sentence}`,
+  );
+  return [...new Set(texts)].map(makeInfraFailureReason);
 }
 
 /** Applies the rule of `gong hunt` to the trials of all hunts of a combination. */
@@ -63,10 +79,10 @@ export function abandonedTargetReasons(runs: readonly LoggedRun[]): readonly Fai
   const byTarget = new Map(
     runs.flatMap((run) => (run.abandoned === undefined ? [] : [[run.abandoned, run] as const])),
   );
-  return Array.from(byTarget, ([target, { exit, sentence = 'the run reported no error' }]) => ({
-    exit: toKnownExitCode(exit),
+  return Array.from(byTarget, ([target, { exit, sentence, overdue }]) => ({
+    exit: overdue === undefined ? toKnownExitCode(exit) : EXIT.infrastructure,
     subject: null,
-    text: `${target} was abandoned: ${sentence}`,
+    text: `${target} was abandoned: ${overdue?.sentence ?? sentence ?? 'the run reported no error'}`,
   }));
 }
 

@@ -106,6 +106,7 @@ function buildNightlyPage(
     tone: toneOfExit(exit),
     summary: [describeNightlyTotals(result), describeCommit(result)].filter(Boolean).join(' '),
     sections: [
+      { id: 'notices', title: 'Caveats', content: [{ type: 'list', items: result.notices ?? [] }] },
       { id: 'findings', title: 'New findings', content: buildFindings(false) },
       { id: 'recurring', title: 'Recurring findings', content: buildFindings(true) },
       { id: 'fixed', title: 'Fixed findings', content: [listAbsent(true)] },

@@ -4,7 +4,15 @@ import { z } from 'zod';
 import { unreadableResultError } from '../../results/stored-result.ts';
 import { errorMessage } from '../../lib/text.ts';
 import type { UserError } from '../../lib/user-error.ts';
-import { didRunTestStore, isMark, isViolationOrCrashExit, readLogLines } from './log.ts';
+import {
+  didRunTestStore,
+  isMark,
+  isViolationOrCrashExit,
+  NightlyLog,
+  readLogLines,
+} from './log.ts';
+import type { Commit } from './commit.ts';
+import { describeEarlierNights } from './notices.ts';
 import type { LoggedRun, NightlyStartOrEndEntry } from './log-line.ts';
 import { EXIT, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -33,6 +41,8 @@ export interface LoadedShardResult {
   readonly earlierStarts: readonly string[];
   /** The digest of each target, as of its last run. */
   readonly builds: ReadonlyMap<string, string>;
+  /** The commits of its runs. */
+  readonly commits: readonly Commit[];
   readonly isNamed: boolean;
 }
 
@@ -78,7 +88,8 @@ export function readShard(
   if (typeof stored !== 'string' && (begin === undefined || isReportUpToDate(stored, runs, own))) {
     result = upgradeStoredResult(stored, runs);
   } else if (begin !== undefined && isNightlyRunName(night)) {
-    result = rebuildFromLog(begin, runs);
+    const log = new NightlyLog(path.join(source.nights, LOG_FILE));
+    result = { ...rebuildFromLog(begin, runs), notices: describeEarlierNights(log, begin) };
   } else {
     throw noNightlyRunError(
       folder,
@@ -100,7 +111,8 @@ export function readShard(
     runs.flatMap(({ build }) => (build ? [[build.target, build.digest] as const] : [])),
   );
   const endedAt = times.at(-1) ?? '';
-  return { folder, result, endedAt, earlierStarts, builds, isNamed: source.isNamed };
+  const commits = [result, ...runs].flatMap(({ commit }) => commit ?? []);
+  return { folder, result, endedAt, earlierStarts, builds, commits, isNamed: source.isNamed };
 }
 
 /**
@@ -173,6 +185,7 @@ function rebuildFromLog(
       leftOut: [],
       problems: [makeInfraFailureReason(text)],
       repeats: new Map(),
+      commit: mark.commit,
     },
   );
   const abandoned = abandonedTargetReasons(runs).map((reason) => reason.text);

@@ -35,7 +35,7 @@ export interface NightlyResult extends OverallOutcome, SelfTestResults {
   /** All combinations of the suite, including those of other shards. */
   readonly combinations?: readonly string[];
   readonly simulated?: readonly SimulatedRunResult[];
-  /** The number of passed search runs that no longer count because the target changed. */
+  /** Up to 0.6.0: the passed search runs from before a change of the target, which do not count. */
   readonly supersededRuns?: number;
   readonly programs?: readonly TestedProgramWithTarget[];
   /** The state of the user's repository; absent outside a repository. */
@@ -94,8 +94,7 @@ export interface NightlySummaryInputs {
   readonly repeats: ReadonlyMap<string, NightlyFinding['again']>;
   readonly states?: FindingStates | undefined;
   readonly commit?: Commit | undefined;
-  /** Runs in the log that do not count, because their target or settings have changed since. */
-  readonly superseded?: ReadonlySet<LoggedRun>;
+  readonly notices?: readonly string[];
 }
 
 /** A result with the fields that `gong merge` needs. */
@@ -107,10 +106,9 @@ export function summarizeNightlyRun(
   context: NightlySummaryInputs,
 ): MergeableNightlyResult {
   const { mark, shard, cells, combinations, leftOut, problems } = context;
-  const { superseded = new Set<LoggedRun>() } = context;
   const { night, suite } = mark;
   const { runs: all, marks } = log;
-  const runs = all.filter((run) => run.night === night && !superseded.has(run));
+  const runs = all.filter((run) => run.night === night);
   const searches = runs.filter(({ purpose }) => purpose === 'search');
   const nights = new Set(marks.flatMap((each) => (each.suite === suite ? [each.night] : [])));
   const power = evaluateSelfTests(
@@ -149,9 +147,7 @@ export function summarizeNightlyRun(
     shard,
     combinations,
     simulated: simulatedRuns(searches, combinations),
-    ...(superseded.size > 0 && {
-      supersededRuns: [...superseded].filter(({ purpose }) => purpose === 'search').length,
-    }),
+    notices: context.notices ?? [],
     commit: context.commit ?? runs.at(-1)?.commit,
     absentFindings: context.states?.absent ?? [],
     hunts: listHuntCoverage(

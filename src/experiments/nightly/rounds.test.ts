@@ -104,9 +104,9 @@ test('a shard that tested an older version of a target is outdated', async () =>
 test.each([
   ['v', 0, 0, 0],
   ['new', 0, 2, 0],
-  ['new', 3, 2, 3],
+  ['new', 3, 2, 0],
 ])(
-  'a nightly run resumed with version %s after exit %i performs %i runs and exits with %i',
+  'with version %s, the night after an interrupted one with exit %i performs %i runs and exits with %i',
   async (version, before, runs, exit) => {
     using project = new ScratchProject();
     const first = (job: NightlyRunJob) => (job.purpose === 'search' ? { exit: before } : pass(job));

@@ -10,7 +10,7 @@ import { listClusterStates, measureFailoverNs } from '../hunt/states.ts';
 import { type NamedFailure, nameFailures, readOptionalRunRecord } from '../outcome/failure-name.ts';
 import { judgeRepeat, kindToReproduce } from '../outcome/recurrence.ts';
 import { type RunExitAndAnomalies, summarizeRun } from '../outcome/summarize-run.ts';
-import { type ChildRunResult, explainFirstError } from '../run/child-run.ts';
+import { type ChildRunResult, explainFirstError, findRunDirectory } from '../run/child-run.ts';
 import { findFinalOutage, uncoverStall } from '../outcome/outage.ts';
 import { isRetryableExit } from '../outcome/outcome.ts';
 import type { FailureKind } from '../../results/finding.ts';
@@ -47,7 +47,7 @@ export async function readRunLogFields(
   { cell, purpose, wanted, marks }: RunIntent,
   run: ChildRunResult,
 ): Promise<RunLogFields> {
-  const record = await readOptionalRunRecord(run.result?.directory);
+  const record = await readOptionalRunRecord(findRunDirectory(run));
   const { exit, failures, why, excused = [] } = await assessRun(cell, record, run.exit);
   const kept = record && { directory: record.paths.root };
   if (purpose === 'repeat') {

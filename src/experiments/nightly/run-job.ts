@@ -13,7 +13,8 @@ import { logFieldsFromExit, readRunLogFields, type RunLogFields } from './run-fa
 import { readDefaultSettings } from '../run/recorded-settings.ts';
 import { simulationLogFields } from './simulated-runs.ts';
 import type { RunJson } from '../../report/json.ts';
-import { EXIT } from '../../lib/exit-codes.ts';
+import { EXIT, toKnownExitCode } from '../../lib/exit-codes.ts';
+import { type Overdue, toOverdueExit } from '../run/deadline.ts';
 import { judgeReplay } from '../hunt/replay.ts';
 import { runScheduleFile } from '../hunt/trial.ts';
 import { runHuntJob } from './hunt-job.ts';
@@ -103,23 +104,34 @@ async function runReplay(
     { finding: replay.finding, terms: replay.content.terms },
     result,
   );
-  const { exit, why, record, seconds } = result;
+  const { exit, why, record, seconds, overdue } = result;
   if (failure === undefined || record === undefined)
-    return { facts: { exit, replayed, ...(exit !== EXIT.pass && { sentence: why }) }, seconds };
+    return {
+      facts: { exit, replayed, overdue, ...(exit !== EXIT.pass && { sentence: why }) },
+      seconds,
+    };
   // A suite may give a target another name.
   const named = {
     ...failure,
     finding: cell.target + failure.finding.slice(record.manifest?.target.length),
   };
   const found = replayed === 'recurred' ? named : { exit, otherFinding: named };
-  return { facts: { ...found, replayed, directory: record.paths.root }, seconds };
+  return { facts: { ...found, replayed, overdue, directory: record.paths.root }, seconds };
 }
 
 function toJobResult(
-  { seconds, errors, result }: ChildRunResult<RunJson | SearchJson>,
+  { seconds, errors, result, overdue }: ChildRunResult<RunJson | SearchJson>,
   facts: RunLogFields,
 ): JobResult {
   const failedWrite = errors.find(({ code }) => code === WRITE_FAILED_ERROR_CODE);
   const notes = result !== undefined && 'notes' in result ? result.notes : undefined;
-  return { facts, seconds, notes, writeError: failedWrite?.what };
+  return { facts: markOverdue(facts, overdue), seconds, notes, writeError: failedWrite?.what };
+}
+
+function markOverdue(facts: RunLogFields, overdue: Overdue | undefined): RunLogFields {
+  if (overdue === undefined) return facts;
+  const exit = toOverdueExit(toKnownExitCode(facts.exit));
+  const { hasOutage: _outage, ...rest } = facts;
+  const why = exit === EXIT.infrastructure && { sentence: overdue.sentence };
+  return { ...rest, exit, overdue, ...why };
 }

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { addAbortListener } from 'node:events';
 import path from 'node:path';
 import { plural } from '../../lib/text.ts';
 import { type Commit, readCommit } from './commit.ts';
@@ -8,17 +9,32 @@ import { type Combination, selectShard } from './combinations.ts';
 import { NightlyLog } from './log.ts';
 import type { NightlyStartOrEndEntry } from './log-line.ts';
 import { lockFolder } from '../outcome/lock.ts';
-import { makeInfraFailureReason, listInterruptFailures } from '../outcome/outcome.ts';
+import {
+  type FailureReason,
+  makeInfraFailureReason,
+  listInterruptFailures,
+} from '../outcome/outcome.ts';
 import { NightlyScheduler, type SchedulerOptions } from './scheduler.ts';
 import { decideNightlyOutcome, findStallExit } from './outcome.ts';
-import { summarizeNightlyRun } from './result.ts';
+import { type NightlyResult, type NightlySummaryInputs, summarizeNightlyRun } from './result.ts';
+import { formatShard } from './join-shards.ts';
+import { describeChangedCheckout, describeEarlierNights, describeSkipped } from './notices.ts';
+import { explainWhyNotResumed, listUnfinishedNights, type SuiteAndShard } from './resume.ts';
+import { HUNTS_DIRECTORY } from '../hunt/stored.ts';
+import { escapeToOneLine } from '../../lib/one-line.ts';
+import { SIM_SUITE_NAME } from '../../results/run-dir.ts';
 import { removeOldResults } from './remove-old.ts';
 import { createChildJobRunner, type JobRunner } from './run-job.ts';
-import { refreshNightlyPages, type SavedNightlyRun, publishNightlyRun } from './save.ts';
+import {
+  refreshNightlyPages,
+  type SavedNightlyRun,
+  publishNightlyRun,
+  saveNightlyReports,
+} from './save.ts';
 import { type ResolvedSuite, toRunFlags } from './suite.ts';
 import { ARGV_SOURCE_ENV_VAR } from '../run/manifest.ts';
 import { gongRevision } from '../run/revision.ts';
-import { takeWebhookFromEnv } from './digest.ts';
+import { type DigestSender, takeWebhookFromEnv } from './digest.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { digestInputs } from '../sweep/inputs.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
@@ -28,8 +44,8 @@ import type { Shard } from '../../lib/shard.ts';
 import { planSoleWorkload } from '../../plan/run-plan.ts';
 import { makeDirectory } from '../../results/make-directories.ts';
 
-/** The same command resumes an unfinished nightly run within this time. */
-const RESUME_WINDOW_MS = 24 * 3600 * 1000;
+/** After a signal, the current run may take this long before the summary is written without it. */
+const EARLY_SUMMARY_DELAY_MS = 3000;
 
 export interface SuiteRunOptions {
   /** The suite, with the combinations of all shards. */
@@ -45,10 +61,13 @@ export interface NightlyOptions extends SuiteRunOptions {
   readonly versionOf: (cell: Combination) => string;
   readonly buildOf?: SchedulerOptions['buildOf'];
   readonly commit?: Commit | undefined;
+  /** Reads the commit again, at the end. */
+  readonly readCommit?: () => Promise<Commit | undefined>;
   readonly runJob: JobRunner;
+  readonly sendDigest?: DigestSender;
 }
 
-/** Runs a suite in child processes, and posts its digest unless a signal interrupts it. */
+/** Runs a suite in child processes, and posts its digest. */
 export async function runNightlySuite(
   options: SuiteRunOptions,
   control: ExperimentControl,
@@ -60,10 +79,17 @@ export async function runNightlySuite(
   sendStart(control, 'healing faults and saving the current run, then stopping the suite');
   const sendDigest = takeWebhookFromEnv((text) => sendNote(control, text));
   const runJob = createChildJobRunner({ resultsDir, suite: suite.name });
-  const nightly = { ...options, ...versions, commit: await readCommit(), runJob };
-  const saved = await startOrResumeNightly(nightly, control);
-  if (!control.signal.aborted) await sendDigest(saved.result);
-  return saved;
+  const read = (): Promise<Commit | undefined> =>
+    readCommit('.', process.env, listOutputDirectories(resultsDir, suite.name));
+  const code = { ...versions, commit: await read(), readCommit: read };
+  return startOrResumeNightly({ ...options, ...code, runJob, sendDigest }, control);
+}
+
+/** A results directory that contains the project, such as `.`, has code beside Gong's files. */
+function listOutputDirectories(resultsDir: string, suite: string): readonly string[] {
+  const hasProject = !path.relative(resultsDir, '.').startsWith('..');
+  const names = hasProject ? ['nights', suite, HUNTS_DIRECTORY, SIM_SUITE_NAME, 'latest'] : [''];
+  return names.map((name) => path.join(resultsDir, name));
 }
 
 /**
@@ -83,9 +109,7 @@ export async function startOrResumeNightly(
   await makeDirectory(lock);
   await using _lock = await lockFolder(lock, `the suite ${suite.name}`);
   const log = new NightlyLog(path.join(nights, 'log.jsonl'));
-  const which = { suite: suite.name, shard: `${shard.index}/${shard.count}` };
-  const resumed = findUnfinishedRun(log, which);
-  const mark = resumed ?? logNightlyRunStart(log, which);
+  const mark = resumeOrBegin(log, options, report);
   const folder = path.join(nights, mark.night);
   await makeDirectory(folder);
   const combinations = selectShard(suite.combinations, shard);
@@ -109,13 +133,29 @@ export async function startOrResumeNightly(
     signal,
     report,
   });
-  if (resumed !== undefined)
-    report(`resuming ${mark.night} after ${plural(night.runs.length, 'run')}\n`);
-  if (night.superseded.size > 0) {
-    report('a target or its settings changed, so its earlier passed runs no longer count\n');
-  }
-  await night.run();
-  await saveFindings();
+  const notices = [...describeSkipped(suite.skipped), ...describeEarlierNights(log, mark)];
+  for (const notice of notices) report(`${escapeToOneLine(notice)}\n`);
+  const summarize = (details: Partial<NightlySummaryInputs>): NightlyResult =>
+    summarizeNightlyRun(log, {
+      mark,
+      shard,
+      cells: combinations.map(({ id }) => id),
+      combinations: suite.combinations.map(({ id }) => id),
+      leftOut: suite.skipped,
+      problems: listEarlyEndReasons(night, signal),
+      repeats: new Map(),
+      commit,
+      notices,
+      ...details,
+    });
+  let early: NightlyResult | undefined;
+  // CI kills a cancelled job within seconds, and a run may need longer to heal its faults.
+  await callIfSlowToStop(night.run(), signal, async () => {
+    early = summarize({});
+    // The final reports fail on the same disk, and name the cause.
+    await Promise.allSettled([saveNightlyReports(folder, early, log), options.sendDigest?.(early)]);
+  });
+  if (early === undefined) await saveFindings();
   const repeats = await night.listReproductionCommands();
   await night.logReplays();
   const past = selectSuiteLines(log, suite.name).runs;
@@ -125,28 +165,9 @@ export async function startOrResumeNightly(
     if (error instanceof UserError) return undefined;
     throw error;
   });
-  const { fatalWriteError: abortReason } = night;
+  notices.push(...describeChangedCheckout(commit, await options.readCommit?.()));
   const signalExit = interruptExit(signal);
-  const { interruptedDirectory: directory } = night;
-  const result = summarizeNightlyRun(log, {
-    mark,
-    shard,
-    cells: combinations.map(({ id }) => id),
-    combinations: suite.combinations.map(({ id }) => id),
-    leftOut: suite.skipped,
-    problems: [
-      ...(abortReason === undefined
-        ? []
-        : [makeInfraFailureReason(`the nightly run stopped early: ${abortReason}`)]),
-      ...listInterruptFailures(signalExit && (findStallExit(night.runs) ?? signalExit)).map(
-        (reason) => ({ ...reason, ...(directory !== undefined && { directory }) }),
-      ),
-    ],
-    repeats,
-    states,
-    commit,
-    superseded: night.superseded,
-  });
+  const result = summarize({ repeats, states });
   const prune = async (): Promise<void> => {
     if (retentionMs === Infinity) return;
     const before = new Date(Date.now() - retentionMs);
@@ -156,19 +177,81 @@ export async function startOrResumeNightly(
   // A nightly run that is interrupted or not saved gets no end mark, so that it can be resumed.
   const markEnd = (): void => {
     if (signalExit === undefined)
-      log.add({ ...mark, type: 'end', at: new Date().toISOString(), exit: result.exit });
+      log.add({
+        ...mark,
+        type: 'end',
+        commit: undefined,
+        at: new Date().toISOString(),
+        exit: result.exit,
+      });
   };
-  return await publishNightlyRun(control, { folder, result }, log, {
-    before: [prune],
-    commit: markEnd,
-  });
+  const steps = { before: [prune], commit: markEnd };
+  const saved = await publishNightlyRun(control, { folder, result }, log, steps);
+  const isTold =
+    early?.reasons.length === saved.result.reasons.length &&
+    early.findings.length === result.findings.length;
+  if (!isTold) await options.sendDigest?.(saved.result);
+  return saved;
 }
 
-type SuiteAndShard = Pick<NightlyStartOrEndEntry, 'suite' | 'shard'>;
+function listEarlyEndReasons(
+  night: NightlyScheduler,
+  signal: AbortSignal,
+): readonly FailureReason[] {
+  const { fatalWriteError: abortReason, interruptedDirectory: directory } = night;
+  const signalExit = interruptExit(signal);
+  return [
+    ...(abortReason === undefined
+      ? []
+      : [makeInfraFailureReason(`the nightly run stopped early: ${abortReason}`)]),
+    ...listInterruptFailures(signalExit && (findStallExit(night.runs) ?? signalExit)).map(
+      (reason) => ({ ...reason, ...(directory !== undefined && { directory }) }),
+    ),
+  ];
+}
+
+/** Waits for the work, and for `onSlow` if the work has outlasted the signal by the delay. */
+async function callIfSlowToStop(
+  work: Promise<void>,
+  signal: AbortSignal,
+  onSlow: () => Promise<void>,
+): Promise<void> {
+  let called: Promise<void> | undefined;
+  using cleanup = new DisposableStack();
+  cleanup.use(
+    addAbortListener(signal, () => {
+      if (!cleanup.disposed)
+        cleanup.use(setTimeout(() => (called = onSlow()), EARLY_SUMMARY_DELAY_MS));
+    }),
+  );
+  await work.finally(() => cleanup.dispose());
+  await called;
+}
+
+/** Returns the begin mark of the last unfinished nightly run if it tested this code, or else logs a new one. */
+function resumeOrBegin(
+  log: NightlyLog,
+  { suite, shard, commit, versionOf }: NightlyOptions,
+  report: (text: string) => void,
+): NightlyStartOrEndEntry {
+  const which = { suite: suite.name, shard: formatShard(shard) };
+  const last = listUnfinishedNights(log.marks, which).at(-1);
+  if (last === undefined) return logNightlyRunStart(log, which, commit);
+  const versions = new Map(suite.combinations.map((cell) => [cell.id, versionOf(cell)]));
+  const why = explainWhyNotResumed(log, last, { commit, versions });
+  if (why !== undefined) {
+    report(`not resuming ${last.night}: ${why}\n`);
+    return logNightlyRunStart(log, which, commit);
+  }
+  const runs = log.runs.filter(({ night }) => night === last.night);
+  report(`resuming ${last.night} after ${plural(runs.length, 'run')}\n`);
+  return last;
+}
 
 function logNightlyRunStart(
   log: NightlyLog,
   { suite, shard }: SuiteAndShard,
+  commit: Commit | undefined,
 ): NightlyStartOrEndEntry {
   const suffix = shard === '1/1' ? suite : `${suite}-${shard.replace('/', '-of-')}`;
   const nameAt = (ms: number): string =>
@@ -178,19 +261,10 @@ function logNightlyRunStart(
   // Two nightly runs that start within one second must not share a directory.
   let ms = now.getTime();
   while (taken.has(nameAt(ms))) ms += 1000;
-  const mark = { type: 'begin', night: nameAt(ms), suite, shard, at: now.toISOString() } as const;
+  const at = now.toISOString();
+  const mark = { type: 'begin', night: nameAt(ms), suite, shard, at, commit } as const;
   log.add(mark);
   return mark;
-}
-
-/** Returns the begin mark of a recent nightly run that was killed or interrupted. */
-function findUnfinishedRun(
-  { marks }: NightlyLog,
-  which: SuiteAndShard,
-): NightlyStartOrEndEntry | undefined {
-  const last = marks.findLast(({ suite, shard }) => suite === which.suite && shard === which.shard);
-  const isRecent = Date.now() - Date.parse(last?.at ?? '') < RESUME_WINDOW_MS;
-  return last?.type === 'begin' && isRecent ? last : undefined;
 }
 
 /**

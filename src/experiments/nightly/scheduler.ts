@@ -73,12 +73,8 @@ export interface SchedulerOptions {
 
 /** Schedules runs until the budget is spent. It reads past runs from the log, so it can resume. */
 export class NightlyScheduler {
-  /** The passed runs and self-tests whose target or settings changed before a resume. */
-  readonly superseded: ReadonlySet<LoggedRun>;
   /** The run that a signal has ended. The log omits it, so that a resumed nightly run repeats it. */
   interruptedDirectory: string | undefined;
-  /** Failures from before a target changed. They count, but not against the budget. */
-  readonly #carriedOver: ReadonlySet<LoggedRun>;
   readonly #options: SchedulerOptions;
   readonly #repeats: ReproductionPlanner;
   readonly #memory: FindingMemory;
@@ -89,13 +85,7 @@ export class NightlyScheduler {
   constructor(options: SchedulerOptions) {
     this.#options = options;
     this.#memory = new FindingMemory(options);
-    const { combinations, folder, log, name, versionOf } = options;
-    const versions = new Map(combinations.map((cell) => [cell.id, versionOf(cell)]));
-    const old = log.runs.filter(
-      (run) => run.night === name && run.version !== versions.get(run.cell),
-    );
-    this.superseded = new Set(old.filter((run) => !countsAfterTargetChange(run)));
-    this.#carriedOver = new Set(old.filter(countsAfterTargetChange));
+    const { combinations, folder } = options;
     this.#repeats = new ReproductionPlanner({ combinations, folder, runs: () => this.runs });
   }
 
@@ -105,7 +95,7 @@ export class NightlyScheduler {
 
   get runs(): readonly LoggedRun[] {
     const { log, name } = this.#options;
-    return log.runs.filter((run) => run.night === name && !this.superseded.has(run));
+    return log.runs.filter((run) => run.night === name);
   }
 
   async run(): Promise<void> {
@@ -173,11 +163,11 @@ export class NightlyScheduler {
   }
 
   #spentBudgetSeconds(): number {
-    return this.runs.reduce((sum, run) => sum + (this.#carriedOver.has(run) ? 0 : run.seconds), 0);
+    return this.runs.reduce((sum, run) => sum + run.seconds, 0);
   }
 
   get #clock(): NightlyClock {
-    const hunts = this.runs.filter((run) => run.hunt !== undefined && !this.#carriedOver.has(run));
+    const hunts = this.runs.filter((run) => run.hunt !== undefined);
     const hunted = hunts.reduce((sum, { seconds }) => sum + seconds, 0);
     return { budget: this.#options.budgetS, spent: this.#spentBudgetSeconds(), hunted };
   }
@@ -297,7 +287,7 @@ export class NightlyScheduler {
   }
 
   #freshSeed(): string {
-    return `${this.#options.seeds}-${this.runs.length + this.superseded.size + 1}`;
+    return `${this.#options.seeds}-${this.runs.length + 1}`;
   }
 
   /** A crash in a self-test counts only if an ordinary run with the same seed crashes too. */
@@ -322,7 +312,8 @@ export class NightlyScheduler {
   /** An interruption may have come between an infrastructure error and its retry. */
   #pendingRetryJob(combinations: readonly Combination[]): NightlyRunJob | undefined {
     const last = this.runs.at(-1);
-    if (last?.purpose !== 'search' || last.abandoned !== undefined) return undefined;
+    if (last?.purpose !== 'search' || (last.abandoned ?? last.overdue) !== undefined)
+      return undefined;
     const cell = combinations.find(({ id }) => id === last.cell);
     if (cell === undefined || toKnownExitCode(last.exit) !== EXIT.infrastructure) return undefined;
     return createBugSearchJob(cell, last.seeds ?? last.seed, 'retry after an infrastructure error');
@@ -394,12 +385,10 @@ export class NightlyScheduler {
     const first = await this.#runJobOnce(job, { isLast: false });
     // A replay may be outdated, which says nothing about the other jobs of its target.
     if (first === undefined || didRunTestStore(first.exit) || job.purpose === 'replay') return;
-    if (this.#abortReason !== undefined || signal.aborted) return;
+    // An overdue run would take as long again, and a pass must not replace it.
+    if (this.#abortReason !== undefined || signal.aborted || first.overdue !== undefined) return;
     report('  the run failed before it could test the store; retrying\n');
-    const second = await this.#runJobOnce(job, { isLast: true });
-    if (second?.abandoned === undefined) return;
-    this.#abandoned.add(second.abandoned);
-    report(`  abandoning ${second.abandoned}: ${second.sentence ?? 'the run reported no error'}\n`);
+    await this.#runJobOnce(job, { isLast: true });
   }
 
   /** @returns the log entry; undefined if a signal ended the run before it had a result */
@@ -411,14 +400,15 @@ export class NightlyScheduler {
     const { report, runJob, signal } = this.#options;
     const { facts, seconds, writeError, notes = [] } = await runJob(job, signal);
     for (const note of notes) report(`${note}\n`);
-    const { exit, finding = facts.otherFinding?.finding, excused, directory } = facts;
-    // An interrupted run that has a finding, or has ended in an outage, still counts.
-    if (signal.aborted && INTERRUPTED_EXIT_CODES.has(toKnownExitCode(exit))) {
+    const { exit, finding = facts.otherFinding?.finding, excused, directory, overdue } = facts;
+    // An interrupted run that has a finding, has ended in an outage or was overdue still counts.
+    if (signal.aborted && !overdue && INTERRUPTED_EXIT_CODES.has(toKnownExitCode(exit))) {
       this.interruptedDirectory = directory;
       report(`  interrupted without a finding${directory === undefined ? '' : `: ${directory}`}\n`);
       return undefined;
     }
-    const abandoned = isLast && !didRunTestStore(exit) ? { abandoned: cell.target } : {};
+    const isAbandoned = overdue?.mayHaveLeftFaults ?? (isLast && !didRunTestStore(exit));
+    const abandoned = isAbandoned ? { abandoned: cell.target } : {};
     const run = this.#logRun(job, { ...facts, ...abandoned }, seconds);
     if (job.replay !== undefined) this.#memory.inheritReplay(cell, run, job.replay.content);
     const found = finding === undefined ? '' : `: ${finding}`;
@@ -428,6 +418,10 @@ export class NightlyScheduler {
         ? `exit ${exit ?? 'unknown'}`
         : describeTrialCounts(facts.hunt.trials);
     report(`  ${ending} after ${seconds.toFixed(0)} s${found}\n`);
+    const why = escapeToOneLine(overdue?.sentence ?? run.sentence ?? 'the run reported no error');
+    if (isAbandoned) this.#abandoned.add(cell.target);
+    if (isAbandoned || overdue)
+      report(`  ${isAbandoned ? `abandoning ${cell.target}: ` : ''}${why}\n`);
     this.#abortReason ??= writeError;
     const isClean =
       exit === EXIT.pass && excused === undefined && (cell.simulated ?? cell.hunt) === undefined;
@@ -460,11 +454,6 @@ export class NightlyScheduler {
     log.add(run);
     return run;
   }
-}
-
-function countsAfterTargetChange(run: LoggedRun): boolean {
-  if (run.purpose !== 'control') return run.purpose !== 'search' || run.exit !== EXIT.pass;
-  return run.abandoned !== undefined || isUnplantedStoreCrash(run);
 }
 
 function createBugSearchJob(cell: Combination, seed: string, why: string): NightlyRunJob {

@@ -69,6 +69,8 @@ export interface OverallOutcome {
   /** Sorted by the precedence of their exit codes. */
   readonly reasons: readonly FailureReason[];
   readonly excused: readonly ExcusedRunsSummary[];
+  /** Sentences on what the result does not cover. They do not affect the exit code. */
+  readonly notices?: readonly string[];
 }
 
 const RETRYABLE_EXIT_CODES: ReadonlySet<ExitCode> = new Set([

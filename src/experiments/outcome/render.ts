@@ -91,7 +91,8 @@ export function outcomeMarkdown(
 }
 
 /** Returns an error per reason and a warning per excused subject. */
-export function outcomeAnnotations({ reasons, excused }: OverallOutcome): readonly Annotation[] {
+export function outcomeAnnotations(outcome: OverallOutcome): readonly Annotation[] {
+  const { reasons, excused, notices = [] } = outcome;
   const locate = (text: string, directory: string | undefined): string =>
     directory === undefined ? text : `${text}\n${directory}`;
   return [
@@ -105,6 +106,7 @@ export function outcomeAnnotations({ reasons, excused }: OverallOutcome): readon
       title: `Gong: ${nameCoverage(each, reasons)} violations`,
       message: locate(describeExcusedViolations(each, reasons), each.directory),
     })),
+    ...notices.map((message): Annotation => ({ level: 'warning', title: 'Gong', message })),
   ];
 }
 

@@ -1,13 +1,14 @@
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { getCompileCacheDir } from 'node:module';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { text } from 'node:stream/consumers';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import type { RunJson } from '../../report/json.ts';
 import type { HarnessErrorRecord } from '../../results/cluster-log.ts';
 import { SEND_ERRORS_ENV_VAR } from '../../report/text/print-failure.ts';
+import { toKnownExitCode } from '../../lib/exit-codes.ts';
+import { type Overdue, toOverdueExit } from './deadline.ts';
+import { interruptRun, superviseRun } from './supervise.ts';
 import type { SimFlags } from '../sim/flags.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
 
@@ -33,10 +34,14 @@ export interface ChildRunResult<Result = RunJson> {
   readonly result: Result | undefined;
   readonly errors: readonly HarnessErrorRecord[];
   readonly seconds: number;
+  /** The run directory, which a killed child does not print. */
+  readonly directory?: string | undefined;
+  /** Present if the child has missed its deadline. */
+  readonly overdue?: Overdue | undefined;
 }
 
 /**
- * Runs a Gong command in a child process, so that a crash of one run cannot stop the suite.
+ * Runs a Gong command in a child process, so that neither a crash nor a hang of one run can stop the suite.
  *
  * @param signal - interrupts the child like Ctrl-C: it heals faults, stops and saves its results
  */
@@ -58,22 +63,33 @@ export async function runInChildProcess<Result = RunJson>(
       [SEND_ERRORS_ENV_VAR]: '1',
     },
   });
-  const interrupt = (): void => void child.kill('SIGINT');
+  const interrupt = (): void => interruptRun(child);
   signal.addEventListener('abort', interrupt);
   if (signal.aborted) interrupt();
   const errors: HarnessErrorRecord[] = [];
   child.on('message', (message) => {
     if (isRunError(message)) errors.push(message);
   });
-  const stdout = child.stdout === null ? '' : text(child.stdout);
-  const [exit] = (await once(child, 'close')) as [number | null];
+  let stdout = '';
+  child.stdout?.setEncoding('utf8').on('data', (chunk: string) => (stdout += chunk));
+  const { exit, directory, overdue } = await superviseRun(child);
   signal.removeEventListener('abort', interrupt);
+  // An interrupted run reports a fault that it could not heal as an error.
+  const error = explainFirstError({ errors });
   return {
-    exit,
-    result: parseJsonOutput(await stdout) as Result | undefined,
+    exit: overdue === undefined ? exit : toOverdueExit(toKnownExitCode(exit)),
+    directory,
+    overdue: overdue && error ? { ...overdue, sentence: `${overdue.sentence}; ${error}` } : overdue,
+    result: parseJsonOutput(stdout) as Result | undefined,
     errors,
     seconds: (performance.now() - startMs) / 1e3,
   };
+}
+
+/** A killed run prints no result, but may have saved a violation. */
+export function findRunDirectory(run: ChildRunResult): string | undefined {
+  const isKilled = run.exit === null || run.overdue !== undefined;
+  return run.result?.directory ?? (isKilled ? run.directory : undefined);
 }
 
 /** Returns the code and the first line of a child's first error, if it reported one. */

@@ -133,7 +133,7 @@ async function beginRun(
   const paths = await createRunDirWithManifest(plan, { ...inputs, startedAt });
   const view = hooks.view ?? makeRunView(control);
   view.note(text);
-  hooks.onPlanned?.(plan);
+  hooks.onPlanned?.(plan, paths.root);
   return { plan, paths, control, hooks, view, clock };
 }
 
