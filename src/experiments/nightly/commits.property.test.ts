@@ -118,7 +118,8 @@ class Project {
       expect(new Set(commits), `the log has ${name}`).toEqual(new Set([digest]));
       expect(this.reported, 'a summary has named each finding').toContain(name);
     }
-    for (let index = 1; sharesLog && index <= this.#history.count; index++)
+    if (!sharesLog) return result;
+    for (let index = 1; index <= this.#history.count; index++)
       cpSync(path.join(resultsDir, LOG), path.join(this.#locate(index), LOG));
     return result;
   }

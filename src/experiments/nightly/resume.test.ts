@@ -72,6 +72,20 @@ test.each([
   ]);
 });
 
+test.each([
+  [A, true],
+  [undefined, false],
+])(
+  'the shallower hash of release 0.6.0 counts only with a commit: %#',
+  async (commit, isResumed) => {
+    using project = new ScratchProject();
+    const first = await runNight(project.root, { commit, runs: [{ exit: 0 }, 'signal'] });
+    const hashes = { versionOf: () => 'deep', computeShallowVersions: async () => () => 'v' };
+    const second = await runNight(project.root, { commit, ...hashes });
+    expect(second.night === first.night).toBe(isResumed);
+  },
+);
+
 test('the finding of a killed night is reported once, under its own commit', async () => {
   using project = new ScratchProject();
   await expect(runNight(project.root, { commit: A, runs: [LOST, 'kill'] })).rejects.toThrow(
@@ -157,6 +171,7 @@ test('an interrupted night sends its digest', async () => {
 test.each([
   [{ exit: 130 }, [130]],
   [LOST, [130, 1]],
+  [{ exit: 75, overdue: { sentence: 'killed', mayHaveLeftFaults: true } }, [130, 130]],
 ])(
   'a night reports an interruption before a slow run has stopped with %j',
   async (facts, exits) => {
@@ -166,7 +181,10 @@ test.each([
     const { result } = await startOrResumeNightly(
       {
         ...planPlainNight(project.root),
-        sendDigest: async ({ exit }) => void (sent.push(exit), told.resolve()),
+        async sendDigest({ exit }) {
+          sent.push(exit);
+          told.resolve();
+        },
         async runJob() {
           controller.abort();
           await told.promise;

@@ -59,6 +59,8 @@ export interface SuiteRunOptions {
 
 export interface NightlyOptions extends SuiteRunOptions {
   readonly versionOf: (cell: Combination) => string;
+  /** Returns `versionOf` as release 0.6.0 computed it. */
+  readonly computeShallowVersions?: () => Promise<NightlyOptions['versionOf']>;
   readonly buildOf?: SchedulerOptions['buildOf'];
   readonly commit?: Commit | undefined;
   /** Reads the commit again, at the end. */
@@ -81,7 +83,9 @@ export async function runNightlySuite(
   const runJob = createChildJobRunner({ resultsDir, suite: suite.name });
   const read = (): Promise<Commit | undefined> =>
     readCommit('.', process.env, listOutputDirectories(resultsDir, suite.name));
-  const code = { ...versions, commit: await read(), readCommit: read };
+  const computeShallowVersions = async (): Promise<NightlyOptions['versionOf']> =>
+    (await computeVersionHashes(suite.combinations, revision, true)).versionOf;
+  const code = { ...versions, computeShallowVersions, commit: await read(), readCommit: read };
   return startOrResumeNightly({ ...options, ...code, runJob, sendDigest }, control);
 }
 
@@ -109,7 +113,7 @@ export async function startOrResumeNightly(
   await makeDirectory(lock);
   await using _lock = await lockFolder(lock, `the suite ${suite.name}`);
   const log = new NightlyLog(path.join(nights, 'log.jsonl'));
-  const mark = resumeOrBegin(log, options, report);
+  const mark = await resumeOrBegin(log, options, report);
   const folder = path.join(nights, mark.night);
   await makeDirectory(folder);
   const combinations = selectShard(suite.combinations, shard);
@@ -187,11 +191,14 @@ export async function startOrResumeNightly(
   };
   const steps = { before: [prune], commit: markEnd };
   const saved = await publishNightlyRun(control, { folder, result }, log, steps);
-  const isTold =
-    early?.reasons.length === saved.result.reasons.length &&
-    early.findings.length === result.findings.length;
-  if (!isTold) await options.sendDigest?.(saved.result);
+  if (early === undefined || hasNews(saved.result, early)) await options.sendDigest?.(saved.result);
   return saved;
+}
+
+/** Whether the last run has added a failure to the result that was reported before it stopped. */
+function hasNews({ reasons, findings }: NightlyResult, early: NightlyResult): boolean {
+  const known = new Set(early.reasons.map(({ text }) => text));
+  return findings.length > early.findings.length || reasons.some(({ text }) => !known.has(text));
 }
 
 function listEarlyEndReasons(
@@ -221,7 +228,7 @@ async function callIfSlowToStop(
   cleanup.use(
     addAbortListener(signal, () => {
       if (!cleanup.disposed)
-        cleanup.use(setTimeout(() => (called = onSlow()), EARLY_SUMMARY_DELAY_MS));
+        cleanup.use(setTimeout(() => void (called = onSlow()), EARLY_SUMMARY_DELAY_MS));
     }),
   );
   await work.finally(() => cleanup.dispose());
@@ -229,16 +236,22 @@ async function callIfSlowToStop(
 }
 
 /** Returns the begin mark of the last unfinished nightly run if it tested this code, or else logs a new one. */
-function resumeOrBegin(
+async function resumeOrBegin(
   log: NightlyLog,
-  { suite, shard, commit, versionOf }: NightlyOptions,
+  { suite, shard, commit, versionOf, computeShallowVersions }: NightlyOptions,
   report: (text: string) => void,
-): NightlyStartOrEndEntry {
+): Promise<NightlyStartOrEndEntry> {
   const which = { suite: suite.name, shard: formatShard(shard) };
   const last = listUnfinishedNights(log.marks, which).at(-1);
   if (last === undefined) return logNightlyRunStart(log, which, commit);
-  const versions = new Map(suite.combinations.map((cell) => [cell.id, versionOf(cell)]));
-  const why = explainWhyNotResumed(log, last, { commit, versions });
+  const tabulate = (hashOf: typeof versionOf): ReadonlyMap<string, string> =>
+    new Map(suite.combinations.map((cell) => [cell.id, hashOf(cell)]));
+  const shallowVersions = await computeShallowVersions?.().then(tabulate);
+  const why = explainWhyNotResumed(log, last, {
+    commit,
+    versions: tabulate(versionOf),
+    shallowVersions,
+  });
   if (why !== undefined) {
     report(`not resuming ${last.night}: ${why}\n`);
     return logNightlyRunStart(log, which, commit);
@@ -273,15 +286,17 @@ function logNightlyRunStart(
  *
  * @param cells - those of all shards, so that every shard gets the same digest for a target
  * @param revision - the revision of Gong
+ * @param isShallow - see `digestInputs`
  */
 export async function computeVersionHashes(
   cells: readonly Combination[],
   revision: string,
+  isShallow = false,
 ): Promise<Required<Pick<SchedulerOptions, 'versionOf' | 'buildOf'>>> {
   const builds = new Map<string, string>();
   const real = cells.filter(({ simulated }) => simulated === undefined);
   for (const [target, own] of Map.groupBy(real, (cell) => cell.target)) {
-    builds.set(target, await hashTargetVersion(own, revision));
+    builds.set(target, await hashTargetVersion(own, revision, isShallow));
   }
   const buildOf = ({ simulated, target }: Combination): string | undefined =>
     simulated === undefined ? builds.get(target) : undefined;
@@ -291,7 +306,11 @@ export async function computeVersionHashes(
   return { versionOf, buildOf };
 }
 
-async function hashTargetVersion(cells: readonly Combination[], revision: string): Promise<string> {
+async function hashTargetVersion(
+  cells: readonly Combination[],
+  revision: string,
+  isShallow: boolean,
+): Promise<string> {
   const runs = [];
   for (const { options } of cells) {
     runs.push({ config: await planSoleWorkload(toRunFlags(options)), options });
@@ -299,7 +318,10 @@ async function hashTargetVersion(cells: readonly Combination[], revision: string
   const isBuiltIn = runs.some(({ config }) => !config.system.isUserTarget);
   try {
     // The names of the inputs are paths, which differ between machines.
-    return shortHash([isBuiltIn && revision, Object.values(await digestInputs(runs)).toSorted()]);
+    return shortHash([
+      isBuiltIn && revision,
+      Object.values(await digestInputs(runs, isShallow)).toSorted(),
+    ]);
   } catch (error) {
     // The program is not installed. The first run reports that, and the other targets are still tested.
     if (error instanceof UserError) return shortHash([revision]);

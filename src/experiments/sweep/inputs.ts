@@ -45,9 +45,13 @@ export function inputsIncludeProgram(inputs: InputDigests): boolean {
  * Digests the settings, the files that the command lines name (target file, schedule, fault scripts),
  * the program that is started, and the files that any of these scripts name in turn.
  *
+ * @param isShallow - omits the files of `listModuleFiles`, as release 0.6.0 did
  * @throws UserError (`infrastructure`) if the program is not installed
  */
-export async function digestInputs(runs: readonly RunConfigAndArgs[]): Promise<InputDigests> {
+export async function digestInputs(
+  runs: readonly RunConfigAndArgs[],
+  isShallow = false,
+): Promise<InputDigests> {
   const named = runs.map(findCommandLineFiles);
   const files = new Set(named.flatMap((each) => each.files));
   const inputs: Record<string, string> = {
@@ -75,7 +79,7 @@ export async function digestInputs(runs: readonly RunConfigAndArgs[]): Promise<I
     if (launches || files.size > HASHED_FILES_MAX)
       inputs[UNKNOWN_PROGRAM_INPUT_NAME] = sha256Hex(UNKNOWN_PROGRAM_INPUT_NAME);
     if (files.size > HASHED_FILES_MAX) continue;
-    for (const each of findFilesNamedInScript(file, content.toString())) files.add(each);
+    for (const each of findFilesNamedInScript(file, content.toString(), isShallow)) files.add(each);
   }
   return inputs;
 }
@@ -151,11 +155,19 @@ function buildSampleLaunchCommand({
   }
 }
 
-function findFilesNamedInScript(script: string, text: string): readonly string[] {
+function findFilesNamedInScript(
+  script: string,
+  text: string,
+  isShallow: boolean,
+): readonly string[] {
   const [folder, extension] = [path.dirname(script), path.extname(script)];
   const entries = new Set(['.', '..', ...readdirSync(folder)]);
   return [...new Set(extractPathTokens(text))]
-    .flatMap((token) => [token, `${token}${extension}`, ...listModuleFiles(token, extension)])
+    .flatMap((token) => [
+      token,
+      `${token}${extension}`,
+      ...(isShallow ? [] : listModuleFiles(token, extension)),
+    ])
     .filter((name) => entries.has(name.split('/').find((part) => part !== '') ?? ''))
     .map((name) => path.join(folder, name))
     .filter(isHashableInputFile);
