@@ -53,6 +53,21 @@ const history = fc.record({
 });
 type Drawn<Arbitrary> = Arbitrary extends fc.Arbitrary<infer Value> ? Value : never;
 
+/** A night is killed after its finding, and the next commit fixes the bug. Few drawn histories have that. */
+const FIXED_AFTER_KILL: Drawn<typeof history> = {
+  count: 1,
+  bugs: ['a', 'none', 'none', 'none', 'none'],
+  rounds: (['kill', 'finish'] as const).map((ending, i) => {
+    const one = { ownCode: undefined, ending, runsBefore: 1 };
+    return {
+      code: makeCommit('ab'.charAt(i)),
+      pauseMs: 0,
+      jobs: [one, one, one],
+      afterwards: 'nothing',
+    };
+  }),
+};
+
 class Killed extends Error {}
 
 const nameCode = (commit: Commit | undefined): string =>
@@ -169,6 +184,7 @@ test('no night reports a pass for a commit from the runs of another, and no find
     }
     await project.merge(false);
   });
-  await fc.assert(property, { numRuns: propertyTestRuns(240), seed: 1, unbiased: true });
+  const numRuns = 1 + propertyTestRuns(240);
+  await fc.assert(property, { numRuns, seed: 1, unbiased: true, examples: [[FIXED_AFTER_KILL]] });
   expect([...exits]).toEqual(expect.arrayContaining([0, 1, 75]));
 }, 600_000);

@@ -105,7 +105,8 @@ test.each([
   ['the same local changes', 0, makeCommit('a', '1'), makeCommit('a', '1')],
   ['release 0.6.0 with local changes', 0, UNHASHED, UNHASHED],
   ['a machine without a repository', 0, undefined, A],
-])('the shards of %s merge with exit code %i, unless forced', async (_, exit, ...commits) => {
+])('the shards of %s merge with exit code %i, unless forced', async (_, exit, first, second) => {
+  const commits = [first, second];
   using project = new ScratchProject();
   const at = (name: string): string => path.join(project.root, name);
   const folders: string[] = [];
