@@ -62,6 +62,8 @@ export interface OverallOutcome {
   readonly excused: readonly ExcusedRunsSummary[];
   /** Present if a run had an event of a declared loss. */
   readonly durability?: readonly (Durability & { readonly subject: string })[] | undefined;
+  /** Sentences on what the result does not cover. They do not affect the exit code. */
+  readonly notices?: readonly string[];
 }
 
 const RETRYABLE_EXIT_CODES: ReadonlySet<ExitCode> = new Set([

@@ -103,7 +103,7 @@ export function outcomeMarkdown(
 
 /** Returns an error per reason and a warning per excused subject. */
 export function outcomeAnnotations(outcome: OverallOutcome): readonly Annotation[] {
-  const { reasons, excused } = outcome;
+  const { reasons, excused, notices = [] } = outcome;
   const locate = (text: string, directory: string | undefined): string =>
     directory === undefined ? text : `${text}\n${directory}`;
   return [
@@ -122,6 +122,7 @@ export function outcomeAnnotations(outcome: OverallOutcome): readonly Annotation
       title: 'Gong: tested no durability',
       message,
     })),
+    ...notices.map((message): Annotation => ({ level: 'warning', title: 'Gong', message })),
   ];
 }
 
