@@ -6,7 +6,7 @@ import { awaitAllSettled } from '../lib/await-all-settled.ts';
 import { formatDuration, SECOND } from '../lib/duration.ts';
 import { excludeFrontends, selectServingNodes } from '../lib/roles.ts';
 import { plural } from '../lib/text.ts';
-import type { AuditOmission, AuditRecord, AuditRound } from '../results/audit.ts';
+import type { AuditOmission, AuditRecord, AuditRound, AuditTerms } from '../results/audit.ts';
 import { computeFailoverWaits, type FailoverTimeouts } from './faults/goal-pursuit.ts';
 import { leavesMajority } from './faults/goal.ts';
 import type { NemesisRunner } from './faults/runner.ts';
@@ -39,6 +39,8 @@ export interface AuditPlan {
   /** The fault that restarts all nodes; undefined if that step is omitted. */
   readonly restart: AuditFault | undefined;
   readonly omitted: readonly AuditOmission[];
+  /** Absent if the workloads allow no audit. */
+  readonly terms?: AuditTerms;
 }
 
 /** The clients and the keys of one workload. */

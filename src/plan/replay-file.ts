@@ -45,10 +45,15 @@ const COUNT_LIMITS = {
   otherFindings: REPRODUCTION_RUNS_MAX,
   passesToConfirm: PASSES_MAX,
 };
+const NAMES_SCHEMA = z.array(z.string()).optional();
 const REPLAY_FILE_SCHEMA = z.looseObject({
   options: z.unknown().refine((value) => value !== undefined),
   finding: z.string().optional().catch(undefined),
   kind: z.string().optional().catch(undefined),
+  cause: z
+    .object({ families: NAMES_SCHEMA, sufficientFaults: NAMES_SCHEMA, neededFaults: NAMES_SCHEMA })
+    .optional()
+    .catch(undefined),
   reproduction: z
     .object({
       passesToConfirm: z.number().min(1),
@@ -105,7 +110,11 @@ export function readReplayFile(schedule: string): ReplayFile | undefined {
       finding:
         file.finding === undefined
           ? undefined
-          : { finding: file.finding, kind: file.kind as FindingIdentity['kind'] },
+          : {
+              finding: file.finding,
+              kind: file.kind as FindingIdentity['kind'],
+              cause: file.cause,
+            },
       reproduction: file.reproduction,
       terms: file.terms,
     };

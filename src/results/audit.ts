@@ -20,6 +20,14 @@ export interface AuditOmission {
   readonly why: string;
 }
 
+/** The faults that the audit of a run was to inject. A replay confirms a fix only with the same ones. */
+export interface AuditTerms {
+  /** The value of `--audit-faults` that selects these faults, whatever the target survives. */
+  readonly faults: string;
+  /** True if a step is omitted that an earlier run with the same options may have had. */
+  readonly mayLackFault: boolean;
+}
+
 /** The reads that follow the final reads of a run with `--audit`. */
 export interface AuditRecord {
   /** The leader during the final reads; null if none was known. */

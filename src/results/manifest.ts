@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
+import type { AuditTerms } from './audit.ts';
 import type { IsolationLevel, Json } from '../../checker/index.ts';
 import type { PlannedFault } from '../contracts/nemesis.ts';
 import { errorMessage } from '../lib/text.ts';
@@ -63,6 +64,8 @@ export interface Manifest {
   readonly readsNeedLeader?: boolean;
   /** The terms of each workload, by its name. Absent in older runs. */
   readonly terms?: Readonly<Record<string, CheckTerms>>;
+  /** Absent without an audit, and in older runs. */
+  readonly audit?: AuditTerms | undefined;
   /** The round-trip times between the nodes, in words. Present only with `--rtt`. */
   readonly rtt?: string;
   /** The data that the run writes to a running cluster. Absent in older runs. */

@@ -14,6 +14,8 @@ interface DurableStoreSettings {
   readonly forgetAfter?: string;
   /** After this many writes, every tenth one is acknowledged and dropped. */
   readonly loseAfter?: string;
+  /** All data is lost at these events: `restart`, `resume`, or `restart+resume`. */
+  readonly forgetAt?: string;
   /** Every Nth transaction loses its connection, and commits `lateBy` writes later. No flaw. */
   readonly lateEvery?: string;
   readonly lateBy?: string;
@@ -40,6 +42,9 @@ database.exec(`
   PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = OFF;
   PRAGMA wal_autocheckpoint = 32;
   CREATE TABLE IF NOT EXISTS cells (key TEXT PRIMARY KEY, value TEXT, written INTEGER)`);
+const forget = (): void => database.exec('DELETE FROM cells');
+if (settings.forgetAt?.includes('restart')) forget();
+if (settings.forgetAt?.includes('resume')) process.on('SIGCONT', forget);
 const select = database.prepare('SELECT value FROM cells WHERE key = ? AND written > ?');
 const replace = database.prepare('REPLACE INTO cells VALUES (?, ?, ?)');
 let writes = Number(database.prepare('SELECT max(written) AS n FROM cells').get()?.['n'] ?? 0);

@@ -1,6 +1,9 @@
 import path from 'node:path';
 import { NO_TURNS, type TurnRecord } from '../../experiments/hunt/turn-record.ts';
 import type { Combination } from '../../experiments/nightly/combinations.ts';
+import type { Commit } from '../../experiments/nightly/commit.ts';
+import type { LoggedRun } from '../../experiments/nightly/log-line.ts';
+import { inferCause } from '../../experiments/outcome/finding-cause.ts';
 import type { JobResult, NightlyRunJob } from '../../experiments/nightly/job.ts';
 import { startOrResumeNightly } from '../../experiments/nightly/run-nightly.ts';
 import type { SavedNightlyRun } from '../../experiments/nightly/save.ts';
@@ -21,18 +24,23 @@ const COMBINATIONS: readonly Combination[] = [
 const SCENARIOS = ['a', 'b', 'c', 'd'];
 const RUN_SECONDS = 10;
 
+export interface ScriptedFinding extends Pick<LoggedRun, 'kind' | 'diagnosis' | 'priorFaults'> {
+  readonly finding: string;
+  /** The kinds of the faults that remain after shrinking. */
+  readonly shrinksTo?: readonly string[];
+}
+
 export interface NightScript {
   readonly budgetS?: number;
   readonly shard?: readonly [index: number, count: number];
   /** The option `rate` of both combinations. */
   readonly rate?: string;
-  /** One hexadecimal digit, which is repeated to form the id of the commit. */
-  readonly commit?: string;
+  /** One hexadecimal digit, which is repeated to form the id of the commit; or the whole commit. */
+  readonly commit?: string | Commit;
+  /** The digest of the program. */
+  readonly build?: string;
   /** The findings of the hunt, whose replays have failed in 5 of 10 runs. */
-  readonly found?: readonly {
-    readonly finding: string;
-    readonly kind: 'lost-write' | 'duplicate';
-  }[];
+  readonly found?: readonly ScriptedFinding[];
   /** Whether a replay shows its finding. By default, it passes. */
   readonly recurs?: (finding: string) => boolean;
   /** The finding that every replay shows instead of its own. */
@@ -64,9 +72,9 @@ export function runScriptedNight(
       resultsDir,
       seed: undefined,
       retentionMs: Infinity,
-      commit: { id: commit.repeat(40), hasChanges: false },
+      commit: typeof commit === 'string' ? { id: commit.repeat(40), hasChanges: false } : commit,
       versionOf: () => 'v',
-      buildOf: () => 'v',
+      buildOf: () => script.build ?? 'v',
       runJob: async (job) => {
         script.beforeJob?.(job);
         return script.facts === undefined
@@ -95,14 +103,15 @@ function runJob(
     return { facts, seconds: RUN_SECONDS };
   }
   if (slice === undefined) return { facts: { exit: 0 }, seconds: RUN_SECONDS };
-  for (const one of found) {
-    const facts = { ...one, exit: 1, directory: path.join(resultsDir, `${seed}-${one.finding}`) };
-    const isKnown = slice.isKnown(one);
+  for (const [i, { shrinksTo, ...one }] of found.entries()) {
+    const facts = { ...one, exit: 1, directory: path.join(resultsDir, `${seed}-${i}`) };
+    const isKnown = slice.isKnown({ ...one, cause: inferCause(one) });
     slice.onFinding(facts, { options: OPTIONS, terms: undefined, reproduction: null });
     if (!isKnown)
       slice.onFinding(facts, {
         options: OPTIONS,
         terms: undefined,
+        faults: shrinksTo?.map((kind) => ({ kind })),
         reproduction: { runs: 10, failed: 5 },
       });
   }

@@ -38,6 +38,7 @@ import {
 } from '../outcome/outcome.ts';
 import { judgeRepeat, kindToReproduce, type Recurrence } from '../outcome/recurrence.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
+import { inferCause } from '../outcome/finding-cause.ts';
 import { findFinalOutage } from '../outcome/outage.ts';
 import type { FailureKind, FindingIdentity } from '../../results/finding.ts';
 
@@ -356,13 +357,17 @@ class Hunt {
   /** Returns the run directory; undefined if an earlier trial had the same finding. */
   async #saveNewFinding(ended: EndedTrial): Promise<string | undefined> {
     const { record, exit, finding: name = exitCodeName(exit) } = ended.result;
-    if (record === undefined || this.#failures.has(name)) return undefined;
+    // A new finding may have the name of a known one.
+    const isKnown = this.#isKnown(ended.result);
+    const key = `${isKnown} ${name}`;
+    const isSaved = this.#failures.has(key) || this.#failures.has(`false ${name}`);
+    if (record === undefined || isSaved) return undefined;
     const used = dropUnusedFaults(ended.trial, record);
     const { kind } = identifyFailure(ended.result);
     const replay = { trial: used, finding: name, kind, reproduction: null };
     const directory = await this.#evidence.saveFinding(ended.trial, record, replay);
-    const failure = { ...ended, name, directory, used, kind, isKnown: this.#isKnown(ended.result) };
-    this.#failures.set(name, failure);
+    const failure = { ...ended, name, directory, used, kind, isKnown };
+    this.#failures.set(key, failure);
     await this.#request.observer.findingSaved?.(await this.#shrinkFinding(failure, undefined));
     return directory;
   }
@@ -487,6 +492,7 @@ class Hunt {
       sentence: result.why ?? '',
       diagnosis: result.failures?.find(({ finding }) => finding === name)?.diagnosis ?? null,
       place: result.failures?.find(({ finding }) => finding === name)?.place ?? [],
+      priorFaults: result.failures?.find(({ finding }) => finding === name)?.priorFaults,
       trial: failure.number,
       foundNs: failure.elapsedNs,
       directory,
@@ -544,5 +550,7 @@ class Hunt {
 
 /** The finding of a repeat may be a crash that came with a violation. */
 function identifyFailure({ finding = '', failures = [], exit }: TrialResult): FindingIdentity {
-  return { finding, kind: kindToReproduce(failures.filter((one) => one.exit === exit)) };
+  const kind = kindToReproduce(failures.filter((one) => one.exit === exit));
+  const named = failures.find((one) => one.finding === finding);
+  return { finding, kind, cause: inferCause({ ...named, kind }) };
 }

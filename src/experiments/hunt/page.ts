@@ -96,11 +96,12 @@ function buildHuntPage(hunt: StoredHunt, earlier: readonly StoredHunt[]): Result
 
 function buildFinding(finding: HuntFinding, folder: string): Block {
   const content: readonly Block[] = [
+    finding.diagnosis ? `${finding.name}.` : undefined,
     ...buildFindingContent(finding, linkToRun(folder, finding.directory)),
     'This command replays the finding:',
     { type: 'command', command: finding.command },
   ];
-  return { type: 'finding', tone: 'bad', title: finding.name, content };
+  return { type: 'finding', tone: 'bad', title: finding.diagnosis?.title ?? finding.name, content };
 }
 
 function buildProblems({ directory, result }: StoredHunt): readonly Block[] {

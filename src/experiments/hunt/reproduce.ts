@@ -11,6 +11,7 @@ import {
   chooseNextReproduction,
   countRepeats,
   type FaultSubset,
+  noteFailureWithoutFaults,
   type Repeat,
   type Reproduction,
   type ReproductionCounts,
@@ -75,7 +76,17 @@ export function dropUnusedFaults(trial: Trial, record: LoadedRunDirectory): Tria
   // The failure may have needed the time without faults that preceded it.
   const quietNs = endNs - Math.max(startNs, ...injected.map(({ healedNs }) => healedNs));
   const { faults: used } = toSchedule(injected, how);
-  return withFaults(trial, used, Math.min(quietNs, plannedQuietNs(trial)));
+  const pinned = { ...trial, options: { ...trial.options, ...pinAuditFaults(record) } };
+  return withFaults(pinned, used, Math.min(quietNs, plannedQuietNs(trial)));
+}
+
+/** Returns the option that keeps the audit of a replay as it was, even if `survives` changes. */
+export function pinAuditFaults({
+  manifest,
+  faults,
+}: Pick<LoadedRunDirectory, 'manifest' | 'faults'>): { readonly auditFaults?: string } {
+  if (manifest?.audit === undefined) return {};
+  return { auditFaults: faults.some(({ isAudit }) => isAudit) ? manifest.audit.faults : 'none' };
 }
 
 /** Returns the time from the end of the last fault to the end of the load. */
@@ -201,7 +212,10 @@ async function shrinkFaults(
       const { failed, runs } = await runRound(faults, times, measured, label);
       if (faults !== all && failed === 0 && runs >= UNLUCKY_PASSES) break;
     }
-    const counts = countRepeats(measured, faults);
+    const counts = {
+      ...countRepeats(measured, faults),
+      ...noteFailureWithoutFaults(tried, faults),
+    };
     const reproduction = { ...counts, passesToConfirm: countPassesToConfirm(counts) };
     // Without time for another measurement, the schedule that failed most recently is reported.
     if (counts.failed > 0 || faults === all || secondsLeft() <= 0)

@@ -41,6 +41,8 @@ export interface HuntFinding {
   readonly diagnosis?: FindingDiagnosis | null;
   /** The last storage fault before the failure, in words; empty without one. Absent in older results. */
   readonly place?: readonly string[];
+  /** The classes of the faults that had begun before the failure. Absent in older results. */
+  readonly priorFaults?: readonly string[] | undefined;
   /** The number of the first trial with this finding, and its end since the start of the hunt. */
   readonly trial: number;
   readonly foundNs: number;

@@ -21,6 +21,8 @@ export interface ReproductionCounts {
   readonly failed: number;
   /** Further runs, which showed only a finding of another kind. Absent if there are none. */
   readonly otherFindings?: number;
+  /** Present if the attempt has faults, although the failure has also recurred without any. */
+  readonly failsWithoutFaults?: true;
 }
 
 export interface Reproduction extends ReproductionCounts {
@@ -43,6 +45,16 @@ export function countRepeats(repeats: readonly Repeat[], faults: FaultSubset): R
   const failed = own.filter(({ recurrence }) => recurrence === 'recurred').length;
   const otherFindings = own.filter(({ recurrence }) => recurrence === 'other-finding').length;
   return { runs: own.length - otherFindings, failed, ...(otherFindings > 0 && { otherFindings }) };
+}
+
+/** Returns `ReproductionCounts.failsWithoutFaults` for the attempt with these faults. */
+export function noteFailureWithoutFaults(
+  repeats: readonly Repeat[],
+  faults: FaultSubset,
+): Pick<ReproductionCounts, 'failsWithoutFaults'> {
+  return faults.length > 0 && countRepeats(repeats, []).failed > 0
+    ? { failsWithoutFaults: true }
+    : {};
 }
 
 /**

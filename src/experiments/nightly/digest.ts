@@ -67,9 +67,15 @@ export function formatDigest(result: NightlyResult): string {
   const runs = cells.reduce((sum, cell) => sum + cell.runs, 0);
   const listed = [
     ...findings.map((one) =>
-      [titleFinding(one), one.diagnosis?.title ?? [], one.sentence ?? []].flat().join(': '),
+      [titleFinding(one), one.diagnosis ? one.name : [], one.sentence ?? []].flat().join(': '),
     ),
-    ...absentFindings.flatMap(({ name, state }) => (state === 'fixed' ? `Fixed: ${name}` : [])),
+    ...absentFindings.flatMap(({ name, title, state, passedOn }) => {
+      const both = title === undefined ? name : `${title}: ${name}`;
+      if (state === 'fixed') return `Fixed: ${both}`;
+      return state === 'open' && passedOn === 'same'
+        ? `Did not recur on the same code: ${both}`
+        : [];
+    }),
     ...reasons.flatMap((one) =>
       toneOfExit(one.exit) === 'doubt' ? `Could not test: ${one.text}` : [],
     ),

@@ -65,16 +65,16 @@ test('a finding is new, then recurring, and fixed only after the passes that its
     bad: 'b'.repeat(40),
   });
 
-  // The share of the replays allows six of the ten passes.
+  // The share of the replays allows six of the 19 passes.
   const third = await night({ commit: 'd' });
   expect([third.exit, third.absentFindings]).toMatchObject([
     0,
-    [{ state: 'open', passes: 6, passesToConfirm: 10 }],
+    [{ state: 'open', passes: 6, passesToConfirm: 19 }],
   ]);
-  expect(listStates(await night({ commit: 'd' }))).toEqual([`fixed ${LOST.finding}`]);
+  expect(listStates(await night({ commit: 'd', budgetS: 500 }))).toEqual([`fixed ${LOST.finding}`]);
 
   const quiet = await night({ commit: 'd' });
-  expect([listStates(quiet), quiet.jobs.filter(({ replay }) => replay)]).toEqual([[], []]);
+  expect(listStates(quiet)).toEqual([]);
   expect((await night({ commit: 'e', found: [LOST] })).findings).toMatchObject([
     { state: 'new', lastWithout: { commit: { id: 'd'.repeat(40) } } },
   ]);

@@ -1,22 +1,23 @@
+import type { FindingIdentity } from '../../results/finding.ts';
+import { readNewAncestors } from './code-history.ts';
 import type { Combination } from './combinations.ts';
+import type { Commit } from './commit.ts';
+import { identifyFailure, listDecidingRuns } from './failures.ts';
 import type { NightlyLog } from './log.ts';
 import type { LoggedReplay, LoggedRun, ReplayContent } from './log-line.ts';
 import { digestCombination, findReplayCombination } from './replays.ts';
 import {
   findTracked,
-  isReplayOutdated,
   selectSuiteLines,
   type TrackedFinding,
   trackFindings,
 } from './tracked-findings.ts';
-import type { FindingIdentity } from '../../results/finding.ts';
-
-type Failure = Partial<FindingIdentity> & Pick<LoggedRun, 'scope'>;
 
 interface MemoryOptions {
   /** The directory name of the nightly run. */
   readonly name: string;
   readonly suite: string;
+  readonly commit?: Commit | undefined;
   readonly combinations: readonly Combination[];
   readonly log: NightlyLog;
 }
@@ -24,6 +25,7 @@ interface MemoryOptions {
 /** Relates the failures of one nightly run to the findings in the log, and logs their replays. */
 export class FindingMemory {
   readonly #options: MemoryOptions;
+  #cached: { readonly size: number; readonly tracked: readonly TrackedFinding[] } | undefined;
 
   constructor(options: MemoryOptions) {
     this.#options = options;
@@ -31,30 +33,42 @@ export class FindingMemory {
 
   /** The findings of the suite in all nightly runs so far. */
   get tracked(): readonly TrackedFinding[] {
-    return trackFindings(selectSuiteLines(this.#options.log, this.#options.suite));
+    const { log, suite, commit, name } = this.#options;
+    if (this.#cached?.size !== log.size)
+      this.#cached = {
+        size: log.size,
+        tracked: trackFindings(selectSuiteLines(log, suite, name), commit),
+      };
+    return this.#cached.tracked;
   }
 
-  /** Returns the name under which the log knows a failure. */
-  findName(failure: Failure & FindingIdentity): string {
-    return (this.#findOpen(failure) ?? failure).finding;
+  /** A later nightly run may have another clone, which lacks the commits. @throws UserError GONG-E041 */
+  async logAncestry(): Promise<void> {
+    const { log, name: night, commit } = this.#options;
+    const ancestors = commit && (await readNewAncestors(commit.id, log));
+    if (commit && ancestors) log.add({ type: 'ancestry', night, commit: commit.id, ancestors });
   }
 
-  /** Returns the replay of a failure's finding, if that replay still applies and still fails. */
-  findReplay(failure: Failure): LoggedReplay | undefined {
-    const tracked = this.#findOpen(failure);
-    if (tracked === undefined || tracked.closed !== undefined || isReplayOutdated(tracked))
-      return undefined;
-    return findReplayCombination(tracked, this.#options.combinations) && tracked.replay;
+  /** Whether a failure that is not yet logged belongs to a finding with a usable replay. */
+  isKnown(failure: FindingIdentity, scope: string): boolean {
+    const tracked = findTracked(this.tracked, { ...failure, scope }, { night: this.#options.name });
+    return this.#findUsableReplay(tracked) !== undefined;
   }
 
-  logReplay(cell: Combination, failure: Failure & FindingIdentity, content: ReplayContent): void {
+  /** Returns the replay of a logged failure's finding, if that replay still applies and still fails. */
+  findReplay(failure: LoggedRun): LoggedReplay | undefined {
+    const id = identifyFailure(failure);
+    return this.#findUsableReplay(this.tracked.find(({ failures }) => failures.has(id)));
+  }
+
+  logReplay(cell: Combination, failure: LoggedRun, content: ReplayContent): void {
     const { log, name: night } = this.#options;
-    const [at, finding] = [new Date().toISOString(), this.findName(failure)];
     log.add({
       type: 'replay',
       night,
-      at,
-      finding,
+      at: new Date().toISOString(),
+      finding: failure.finding ?? '',
+      origin: identifyFailure(failure),
       cell: cell.id,
       combination: digestCombination(cell),
       content,
@@ -63,16 +77,14 @@ export class FindingMemory {
 
   /** A replay that has shown another finding becomes the replay of that finding, with an unknown rate. */
   inheritReplay(cell: Combination, run: LoggedRun, content: ReplayContent): void {
-    const { otherFinding, scope } = run;
-    if (otherFinding === undefined) return;
-    const failure = { ...otherFinding, scope };
-    if (this.findReplay(failure) === undefined)
+    const [failure] = run.otherFinding === undefined ? [] : listDecidingRuns([run]);
+    if (failure !== undefined && this.findReplay(failure) === undefined)
       this.logReplay(cell, failure, { ...content, kind: failure.kind, reproduction: null });
   }
 
-  #findOpen({ finding, kind, scope }: Failure): TrackedFinding | undefined {
-    const { name } = this.#options;
-    const open = this.tracked.filter(({ closed }) => (closed?.night ?? name) === name);
-    return finding === undefined ? undefined : findTracked(open, { finding, kind, scope });
+  #findUsableReplay(tracked: TrackedFinding | undefined): LoggedReplay | undefined {
+    if (tracked === undefined || tracked.life.closed || tracked.life.isReplayOutdated)
+      return undefined;
+    return findReplayCombination(tracked, this.#options.combinations) && tracked.life.replay;
   }
 }

@@ -27,12 +27,12 @@ test('a violation that needs its fault is reproduced by a schedule that targets 
     return { ...search, purpose: 'repeat', attempt, exit };
   };
 
-  const simple = await repeats.nextReproduction(FINDING, true);
+  const simple = await repeats.nextReproduction({ runs }, true);
   // The violation came within seconds, so the attempt without faults is short.
   const duration = expect.stringMatching(/^\d\ds$/);
   expect(simple?.options).toEqual({ target: 'raft', seed: '7', nemesis: 'none', duration });
   for (let i = 0; i < 8; i++) runs.push(again('without faults', 0));
-  const whole = await repeats.nextReproduction(FINDING, true);
+  const whole = await repeats.nextReproduction({ runs }, true);
   expect(whole).toMatchObject({ marks: { faultSubset: [1] }, options: { duration: '10m' } });
   const file = whole?.options.schedule ?? '';
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({
@@ -41,8 +41,8 @@ test('a violation that needs its fault is reproduced by a schedule that targets 
   });
   runs.push(again('with fault 1 of its 1', 6));
   for (let i = 0; i < 3; i++) runs.push(again('with all of its faults', 1));
-  expect(await repeats.nextReproduction(FINDING, true)).toBeUndefined();
-  expect(await repeats.bestReproduction(FINDING)).toMatchObject({
+  expect(await repeats.nextReproduction({ runs }, true)).toBeUndefined();
+  expect(await repeats.bestReproduction({ runs })).toMatchObject({
     runs: 3,
     failed: 3,
     otherFindings: 1,
@@ -68,7 +68,7 @@ async function reproduce(change: object, schedule?: readonly TrialFault[], workl
   for (let i = 0; i < 8; i++) runs.push({ ...failed, purpose: 'repeat', exit: 0, faultSubset: [] });
   const combinations = [{ id: 'c', target: 'raft', options: { workload, duration: '12s' } }];
   const repeats = new ReproductionPlanner({ combinations, folder: root, runs: () => runs });
-  const next = await repeats.nextReproduction(FINDING, true);
+  const next = await repeats.nextReproduction({ runs }, true);
   const file: unknown = JSON.parse(readFileSync(next?.options.schedule ?? '', 'utf8'));
   return { file, duration: next?.options.duration };
 }
@@ -131,6 +131,6 @@ test('a finding whose run directory was deleted cannot be reproduced', async () 
   const run: LoggedRun = { ...base, type: 'run', purpose: 'search', finding: FINDING, directory };
   const combinations = [{ id: 'c', target: 'raft', options: { target: 'raft' } }];
   const repeats = new ReproductionPlanner({ combinations, folder: tmpdir(), runs: () => [run] });
-  expect(await repeats.nextReproduction(FINDING, true)).toBeUndefined();
-  expect(await repeats.bestReproduction(FINDING)).toBeUndefined();
+  expect(await repeats.nextReproduction({ runs: [run] }, true)).toBeUndefined();
+  expect(await repeats.bestReproduction({ runs: [run] })).toBeUndefined();
 });

@@ -18,15 +18,18 @@ import {
   countRepeats,
   type FailedRunFaults,
   type FaultSubset,
+  noteFailureWithoutFaults,
   type Repeat,
 } from '../hunt/shrink.ts';
+import { pinAuditFaults } from '../hunt/reproduce.ts';
 import { durationForFaults } from '../hunt/trial.ts';
 import { buildReportJson } from '../../report/index.ts';
 import { findViolatingOperations } from '../../results/verdict.ts';
 import { readOptionalRunRecord } from '../outcome/failure-name.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 import { kindToReproduce } from '../outcome/recurrence.ts';
-import { listDecidingRuns } from './findings.ts';
+import { identifyFailure } from './failures.ts';
+import type { FailedRunGroup } from './findings.ts';
 import type { ReproductionCommand } from './finding-states.ts';
 import { assessRun } from './run-facts.ts';
 import type { NightlyRunJob } from './job.ts';
@@ -52,9 +55,12 @@ interface FailedRun extends FailedRunFaults {
   readonly injected: readonly InjectedFault[];
   readonly plan: readonly PlannedFault[] | undefined;
   readonly terms: ReplayContent['terms'];
+  readonly audit: ReturnType<typeof pinAuditFaults>;
   /** Infinite if the finding has no violating operation. */
   readonly firstViolationNs: number;
 }
+
+type Finding = Pick<FailedRunGroup, 'runs'>;
 
 interface ReproducerOptions {
   readonly combinations: readonly Combination[];
@@ -80,7 +86,7 @@ export class ReproductionPlanner {
    * @throws UserError (`infrastructure`, GONG-E041)
    */
   async nextReproduction(
-    finding: string,
+    finding: Finding,
     mayMinimize: boolean,
   ): Promise<NightlyRunJob | undefined> {
     const failed = await this.#loadFailedRun(finding);
@@ -91,13 +97,14 @@ export class ReproductionPlanner {
     const { options: whole, schedule } = await this.#writeSchedule(failed, next);
     const options = { ...whole, ...(next.length === 0 && shortenDuration(failed)) };
     const attempt = describeAttempt(next, all);
-    const marks = { finding, attempt, faultSubset: next, schedule };
+    const origin = identifyFailure(run);
+    const marks = { finding: run.finding ?? '', origin, attempt, faultSubset: next, schedule };
     const why = `trying to reproduce the finding ${attempt}`;
     return { cell, seed: run.seed, purpose: 'repeat', options, why, wanted, marks };
   }
 
   /** Returns the best reproduction if the run still exists. @throws UserError GONG-E041 */
-  async bestReproduction(finding: string): Promise<ReproductionCommand | undefined> {
+  async bestReproduction(finding: Finding): Promise<ReproductionCommand | undefined> {
     const failed = await this.#loadFailedRun(finding);
     if (failed === undefined) return undefined;
     const repeats = this.#listRepeats(failed);
@@ -109,8 +116,8 @@ export class ReproductionPlanner {
 
   /** Returns the best reproduction as the contents of a replay file, if the run still exists. */
   async describeReplay(
-    finding: string,
-  ): Promise<(ReplayContent & { readonly cell: Combination }) | undefined> {
+    finding: Finding,
+  ): Promise<(ReplayContent & Pick<FailedRun, 'cell' | 'run'>) | undefined> {
     const failed = await this.#loadFailedRun(finding);
     if (failed === undefined) return undefined;
     const repeats = this.#listRepeats(failed);
@@ -119,7 +126,7 @@ export class ReproductionPlanner {
       failed,
       best,
     );
-    const { cell, terms, wanted: kind } = failed;
+    const { cell, run, terms, wanted: kind } = failed;
     const own = pickOptions(
       { ...options, ...(best.length === 0 && shortenDuration(failed)) },
       listOptionsIn('replay'),
@@ -128,29 +135,31 @@ export class ReproductionPlanner {
       ...content,
       kind,
       cell,
+      run,
       options: own,
       terms,
-      reproduction: countRepeats(repeats, best),
+      reproduction: { ...countRepeats(repeats, best), ...noteFailureWithoutFaults(repeats, best) },
     };
   }
 
   #listRepeats(failed: FailedRun): readonly Repeat[] {
+    const id = identifyFailure(failed.run);
     return this.#options
       .runs()
+      .filter(({ origin = id }) => origin === id)
       .filter(({ purpose, finding }) => purpose === 'repeat' && finding === failed.run.finding)
       .map((run) => toRepeat(run, failed));
   }
 
-  async #loadFailedRun(finding: string): Promise<FailedRun | undefined> {
-    const known = this.#failed.get(finding);
-    if (known !== undefined) return known;
-    const runs = listDecidingRuns(this.#options.runs());
+  async #loadFailedRun({ runs }: Finding): Promise<FailedRun | undefined> {
     // A CI cache may have restored the log without the run directories.
     // A hunt shrinks its own findings, and a replay has been shrunk.
     const cells = this.#options.combinations.filter(({ hunt }) => hunt === undefined);
     const run = runs
       .filter((one) => one.replayed === undefined && cells.some(({ id }) => id === one.cell))
-      .find((one) => one.finding === finding && existsSync(one.directory ?? ''));
+      .find((one) => existsSync(one.directory ?? ''));
+    const known = run && this.#failed.get(identifyFailure(run));
+    if (known !== undefined) return known;
     const cell = cells.find(({ id }) => id === run?.cell);
     const record = await readOptionalRunRecord(run?.directory);
     if (run === undefined || cell === undefined || record === undefined) return undefined;
@@ -170,15 +179,30 @@ export class ReproductionPlanner {
     // The finding of a repeat may be a crash that came with a violation.
     const wanted = kindToReproduce(failures.filter(({ exit }) => exit === run.exit));
     const [plan, firstViolationNs] = [record.manifest?.plan, Math.min(...times)];
-    const terms = record.manifest?.terms;
-    const failed = { run, cell, wanted, injected, plan, terms, all, active, firstViolationNs };
-    this.#failed.set(finding, failed);
+    const [terms, audit] = [record.manifest?.terms, pinAuditFaults(record)];
+    const failed = {
+      run,
+      cell,
+      wanted,
+      injected,
+      plan,
+      terms,
+      audit,
+      all,
+      active,
+      firstViolationNs,
+    };
+    this.#failed.set(identifyFailure(run), failed);
     return failed;
   }
 
   /** Returns the options of `gong run`, and the planned faults if the search drew them. */
-  async #writeSchedule({ run, cell, injected, plan }: FailedRun, some: FaultSubset) {
-    const seeded = { ...(addReplayOptions(cell.options) ?? cell.options), seed: run.seed };
+  async #writeSchedule({ run, cell, injected, plan, audit }: FailedRun, some: FaultSubset) {
+    const seeded = {
+      ...(addReplayOptions(cell.options) ?? cell.options),
+      ...audit,
+      seed: run.seed,
+    };
     if (some.length === 0) return { options: replaceFaults(seeded) };
     const chosen = injected.filter((_, i) => some.includes(i + 1));
     const victims = run.schedule === undefined ? 'by-shape' : 'planned';

@@ -4,7 +4,7 @@ import { ASSUMED_COMMITS } from './bisection.ts';
 import { formatCommit } from './commit.ts';
 import type { AbsentFinding } from './finding-states.ts';
 import type { NightlyFinding } from './result.ts';
-import { formatElapsedSeconds } from './text.ts';
+import { formatElapsedSeconds, labelState } from './text.ts';
 import type { NightAndCommit } from './tracked-findings.ts';
 
 /** Returns `2026-12-31 (commit 0123456789ab)`. The name of a nightly run starts with its date. */
@@ -13,13 +13,23 @@ function formatNight({ night, commit }: NightAndCommit): string {
   return commit === undefined ? date : `${date} (commit ${formatCommit(commit)})`;
 }
 
-/** Returns `New: NAME`. The results of earlier versions have no state. */
-export function titleFinding({ name, state }: NightlyFinding): string {
-  return state === undefined ? name : `${state === 'new' ? 'New' : 'Recurring'}: ${name}`;
+const STATE_TITLES = { new: 'New', reopened: 'Reopened', recurring: 'Recurring' };
+
+/** Returns `New: DIAGNOSIS`, or else the name. The results of earlier versions have no state. */
+export function titleFinding(finding: NightlyFinding): string {
+  const [state, title] = [labelState(finding), finding.diagnosis?.title ?? finding.name];
+  return state === undefined ? title : `${STATE_TITLES[state]}: ${title}`;
 }
 
-export function describeLife({ state, since, lastWithout }: NightlyFinding): string | undefined {
+export function describeLife({
+  state,
+  since,
+  lastWithout,
+  reopened,
+}: NightlyFinding): string | undefined {
   if (since === undefined) return undefined;
+  if (reopened)
+    return `Reopened on ${formatNight(since)}. It was first seen on ${formatNight(reopened.firstSeen)}, and confirmed as fixed on ${formatNight(reopened.fixed)}.`;
   const first = `${state === 'new' ? 'New on' : 'First seen on'} ${formatNight(since)}.`;
   if (!lastWithout) return `${first} No earlier nightly run has tested this store.`;
   const isSame = since.commit !== undefined && since.commit.id === lastWithout.commit?.id;
@@ -48,8 +58,16 @@ export function buildBisection({ bisection, since }: NightlyFinding): readonly B
   ];
 }
 
+const UNCOUNTED_PASS_TEXTS = {
+  same: 'It did not recur on the same code. Only passes after a change can confirm a fix',
+  other:
+    'It did not recur, but only passes on a descendant of the failing commit can confirm a fix',
+};
+
 export function describeAbsence({
   name,
+  title,
+  passedOn,
   state,
   since,
   passes,
@@ -63,12 +81,14 @@ export function describeAbsence({
         ? 'Its seed has passed in the simulator.'
         : `Its replay has passed ${count} in a row, which confirms a fix with 95 % confidence.`,
     open:
-      (passesToConfirm === null
-        ? `Its replay has passed ${count}, but has never failed, so no pass confirms a fix`
-        : `Its replay has passed ${passes} of the ${passesToConfirm} times that confirm a fix`) +
+      (passedOn === 'same' || passedOn === 'other'
+        ? UNCOUNTED_PASS_TEXTS[passedOn]
+        : passesToConfirm === null
+          ? 'Its replay has never failed, so no pass confirms a fix'
+          : `Its replay has passed ${passes} of the ${passesToConfirm} times that confirm a fix`) +
       (why === null ? '.' : `; ${why}.`),
     expected: 'Its replay still has the violation, which is now excused.',
     unconfirmed: `It is no longer replayed, because ${why}.`,
   };
-  return `${name}. First seen on ${formatNight(since)}. ${details[state]}`;
+  return `${title === undefined ? '' : `${title}. `}${name}. First seen on ${formatNight(since)}. ${details[state]}`;
 }

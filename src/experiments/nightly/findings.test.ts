@@ -6,7 +6,7 @@ import type { LoggedRun } from './log-line.ts';
 
 function violation(workload: string, kind: AnomalyKind, cell: string = workload): LoggedRun {
   const finding = nameViolation({ target: 'store', workload, kind });
-  const run = { night: 'n', seed: '1', at: '', seconds: 1, exit: 1, version: 'v' };
+  const run = { night: 'n', seed: '1', at: '', scope: 'store', seconds: 1, exit: 1, version: 'v' };
   return { ...run, type: 'run', purpose: 'search', cell, finding, anomaly: kind };
 }
 
@@ -41,32 +41,29 @@ test.each([
   );
 });
 
-test('violations are grouped by workload and kind', () => {
+test('violations are grouped by their cause, in any workload', () => {
   expect(
     countByName(
       violation('register', 'stale-read', 'a'),
-      violation('register', 'stale-read', 'b'),
       violation('register', 'value-never-written', 'a'),
       violation('set', 'stale-read'),
+      { ...violation('counter', 'stale-read'), scope: 'store cache=on' },
     ),
   ).toEqual({
     'store: not linearizable (register, stale-read)': 2,
     'store: not linearizable (register, value-never-written)': 1,
-    'store: not linearizable (set, stale-read)': 1,
+    'store: not linearizable (counter, stale-read)': 1,
   });
 });
 
-test('an ambiguous anomaly is merged with a definite one only within the same combination', () => {
+test('an ambiguous anomaly and a definite one are one finding with the definite name', () => {
   expect(
     countByName(
       violation('register', 'stale-or-lost', 'a'),
       violation('register', 'lost-write', 'a'),
       violation('register', 'stale-or-lost', 'b'),
     ),
-  ).toEqual({
-    'store: not linearizable (register, lost-write)': 2,
-    'store: not linearizable (register, stale-or-lost)': 1,
-  });
+  ).toEqual({ 'store: not linearizable (register, lost-write)': 3 });
 });
 
 test('a symptom is not merged with a lost write if its own run shows stale reads', () => {

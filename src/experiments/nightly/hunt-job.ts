@@ -59,7 +59,12 @@ export async function runHuntJob(
     });
     for (const one of result.findings) if (one.reproduction !== null) await report(one);
     if (directory !== undefined) await saveHunt(result, directory);
-    const facts = { ...toHuntFacts(result), ...(directory !== undefined && { directory }) };
+    const program = result.program && { program: { target: cell.target, ...result.program } };
+    const facts = {
+      ...toHuntFacts(result),
+      ...program,
+      ...(directory !== undefined && { directory }),
+    };
     return { facts, seconds: measureSeconds() };
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
@@ -77,13 +82,14 @@ function toFindingFacts(
   finding: HuntFinding,
   name: string,
 ): RunLogFields & { readonly finding: string } {
-  const { exit, kind, anomaly, sentence, diagnosis, place = [], directory } = finding;
+  const { exit, kind, anomaly, sentence, diagnosis, place = [], directory, priorFaults } = finding;
   return {
     exit,
     finding: name,
     kind,
     sentence,
     directory,
+    priorFaults,
     ...(anomaly !== undefined && { anomaly }),
     ...(diagnosis && { diagnosis }),
     ...(place.length > 0 && { place }),

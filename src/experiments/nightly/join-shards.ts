@@ -10,6 +10,7 @@ import {
   sortNewFirst,
   withWorstExitCode,
 } from './result.ts';
+import { describeFailure, mayBeOneFinding, type ScopedFailure } from './tracked-findings.ts';
 import { defined } from '../../lib/assert.ts';
 import type { Shard } from '../../lib/shard.ts';
 
@@ -56,7 +57,8 @@ export function joinShards(
     ),
   );
   const names = [...new Set([...combinations, ...cells.keys()])];
-  const findings = joinFindings(shards.flatMap((each) => each.findings));
+  const seen = shards.flatMap((each) => each.findings);
+  const findings = joinFindings(seen);
   const blind = shards.flatMap((each) =>
     each.blind === null ? [] : [`on shard ${formatShard(each.shard)} ${each.blind}`],
   );
@@ -88,7 +90,9 @@ export function joinShards(
     commit: shards.find(({ commit }) => commit !== undefined)?.commit,
     absentFindings: shards
       .flatMap(({ absentFindings = [] }) => absentFindings)
-      .filter(({ name }) => !findings.some((one) => one.name === name)),
+      .filter(
+        ({ id, name }) => !seen.some((one) => (id && one.id ? one.id === id : one.name === name)),
+      ),
     hunts: joinHuntCoverage(shards.flatMap(({ hunts = [] }) => hunts)),
     combinations: names,
     simulated: names.flatMap((id) =>
@@ -126,10 +130,32 @@ function missingShards(
   );
 }
 
-/** Merges findings by name and keeps the command with the highest reproduction rate. */
+/** Shards agree on the id of an earlier finding. Only its cause tells whether they share a new one. */
+function groupFindings(all: readonly NightlyFinding[]): readonly (readonly NightlyFinding[])[] {
+  const identify = ({ name, cause, runs: [run] }: NightlyFinding): ScopedFailure => ({
+    finding: name,
+    ...(run && describeFailure(run)),
+    cause,
+  });
+  const isEarlier = ({ state, reopened }: NightlyFinding): boolean =>
+    state === 'recurring' || !!reopened;
+  const areOne = (one: NightlyFinding, other: NightlyFinding): boolean =>
+    one.id !== undefined && other.id !== undefined && isEarlier(one) && isEarlier(other)
+      ? one.id === other.id
+      : mayBeOneFinding(identify(one), identify(other));
+  const groups: NightlyFinding[][] = [];
+  for (const finding of all) {
+    const group = groups.find((alike) => alike.every((one) => areOne(one, finding)));
+    if (group === undefined) groups.push([finding]);
+    else group.push(finding);
+  }
+  return groups;
+}
+
+/** Merges the findings of one cause, and keeps the command with the highest reproduction rate. */
 function joinFindings(all: readonly NightlyFinding[]): readonly NightlyFinding[] {
-  const joined = [...Map.groupBy(all, ({ name }) => name)]
-    .map(([name, alike]): NightlyFinding => {
+  const joined = groupFindings(all)
+    .map((alike): NightlyFinding => {
       const [again = null] = alike
         .flatMap((finding) => finding.again ?? [])
         .toSorted((a, b) => reproductionRate(b) - reproductionRate(a));
@@ -141,7 +167,7 @@ function joinFindings(all: readonly NightlyFinding[]): readonly NightlyFinding[]
       return {
         ...life,
         ...(life && { bisection }),
-        name,
+        name: (life ?? alike[0])?.name ?? '',
         sentence: text,
         diagnosis: chooseDiagnosis(runs),
         runs,

@@ -50,6 +50,9 @@ export interface LoggedRun {
   readonly sentence?: string | undefined;
   readonly diagnosis?: NamedFailure['diagnosis'];
   readonly place?: readonly string[];
+  readonly priorFaults?: NamedFailure['priorFaults'];
+  /** For a repeat or a replay: the id of the failure that it derives from. Older logs lack it. */
+  readonly origin?: string | undefined;
   /** For a repeat: its faults in words. Older logs lack the next three fields. */
   readonly attempt?: string;
   readonly faultSubset?: FaultSubset;
@@ -113,6 +116,7 @@ export interface LoggedHunt {
 export interface ReplayContent extends Pick<ReplayFile, 'options' | 'terms'> {
   readonly kind?: FailureKind | undefined;
   readonly reproduction?: ReproductionCounts | null;
+  readonly faults?: unknown;
 }
 
 /** The replay of a finding. A later line for the same finding replaces it. */
@@ -125,6 +129,17 @@ export interface LoggedReplay {
   /** The result of `digestCombination`. */
   readonly combination: string;
   readonly content: ReplayContent;
+  /** The id of the failure that the replay derives from. Older logs lack it. */
+  readonly origin?: string | undefined;
+}
+
+/** What git said about the commit of a nightly run. A shallow clone writes no such line. */
+export interface LoggedAncestry {
+  readonly type: 'ancestry';
+  readonly night: string;
+  readonly commit: string;
+  /** Its ancestors among the commits of the log, without those that other such lines imply. */
+  readonly ancestors: readonly string[];
 }
 
 /** The start or end of a nightly run. A run without an end mark can be resumed. */
@@ -147,7 +162,12 @@ export interface ShardMergeEntry {
   readonly shards: readonly string[];
 }
 
-export type NightlyLogLine = LoggedRun | LoggedReplay | NightlyStartOrEndEntry | ShardMergeEntry;
+export type NightlyLogLine =
+  | LoggedRun
+  | LoggedReplay
+  | LoggedAncestry
+  | NightlyStartOrEndEntry
+  | ShardMergeEntry;
 
 const TEXT = z.string();
 const TEXTS = z.array(TEXT).readonly();
@@ -166,7 +186,13 @@ const DIAGNOSIS = z.object({
   typicalCause: TEXT.nullable(),
   lastFault: TEXT.optional(),
 });
-const FAILURE_DETAILS = { anomaly: TEXT, sentence: TEXT, diagnosis: DIAGNOSIS, place: TEXTS };
+const FAILURE_DETAILS = {
+  anomaly: TEXT,
+  sentence: TEXT,
+  diagnosis: DIAGNOSIS,
+  place: TEXTS,
+  priorFaults: TEXTS,
+};
 
 const RUN_DETAILS_SCHEMA = z.object({
   ...FAILURE_DETAILS,
@@ -185,6 +211,7 @@ const RUN_DETAILS_SCHEMA = z.object({
     )
     .readonly(),
   abandoned: TEXT,
+  origin: TEXT,
   attempt: TEXT,
   faultSubset: z.array(COUNT).readonly(),
   recurrence: TEXT,
@@ -242,6 +269,7 @@ const REPLAY_SCHEMA = z.object({
   finding: TEXT,
   cell: TEXT,
   combination: TEXT,
+  origin: TEXT.optional(),
   content: z.object({
     // The replay itself reports invalid options and faults.
     options: z.custom<object>(isRecord, 'expected an object'),
@@ -267,6 +295,7 @@ const MARK_SCHEMA = z.object({
 const SCHEMA_BY_TYPE: ReadonlyMap<unknown, z.ZodType> = new Map<unknown, z.ZodType>([
   ['run', RUN_SCHEMA satisfies Accepting<LoggedRun, typeof RUN_SCHEMA>],
   ['replay', REPLAY_SCHEMA satisfies Accepting<LoggedReplay, typeof REPLAY_SCHEMA>],
+  ['ancestry', z.object({ night: NIGHT, commit: TEXT, ancestors: TEXTS })],
   ['begin', MARK_SCHEMA satisfies Accepting<NightlyStartOrEndEntry, typeof MARK_SCHEMA>],
   ['end', MARK_SCHEMA],
   ['merged', z.object({ night: NIGHT, shards: z.array(NIGHT) })],

@@ -3,6 +3,7 @@ import { makeFileWriteError } from '../../results/write-error.ts';
 import { defined } from '../../lib/assert.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import {
+  type LoggedAncestry,
   type LoggedReplay,
   type LoggedRun,
   type NightlyLogLine,
@@ -54,6 +55,15 @@ export class NightlyLog {
 
   get replays(): readonly LoggedReplay[] {
     return this.#lines.filter((line) => line.type === 'replay');
+  }
+
+  get ancestry(): readonly LoggedAncestry[] {
+    return this.#lines.filter((line) => line.type === 'ancestry');
+  }
+
+  /** Changes whenever a line is added. */
+  get size(): number {
+    return this.#lines.length;
   }
 
   /** Appends other machines' logs, without duplicates. @throws UserError GONG-E041, GONG-E368 */

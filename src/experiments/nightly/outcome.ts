@@ -1,6 +1,6 @@
 import { decideHuntOutcome } from '../hunt/result.ts';
 import { sumTrials } from './hunt-coverage.ts';
-import { listDecidingRuns } from './findings.ts';
+import { listDecidingRuns } from './failures.ts';
 import type { LoggedRun } from './log-line.ts';
 import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import {

@@ -150,6 +150,7 @@ function buildFinding(finding: NightlyFinding, folder: string): Block {
   const more = runs.length - links.length;
   const place = runs.find((run) => run.finding === name && run.place !== undefined)?.place;
   const content: readonly Block[] = [
+    diagnosis && `${name}.`,
     describeLife(finding),
     diagnosis && `${describeDiagnosisWithCause(diagnosis).join('; ')}.`,
     sentence === null

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import path from 'node:path';
 import { omitOptions } from '../../lib/options/values.ts';
 import { writeJson } from '../../results/atomic-file.ts';
-import { countPassesToConfirm, MEASUREMENT_RUNS } from '../hunt/reproduce.ts';
+import { MEASUREMENT_RUNS } from '../hunt/reproduce.ts';
 import type { Combination } from './combinations.ts';
 import type { NightlyRunJob } from './job.ts';
 import type { LoggedRun } from './log-line.ts';
@@ -11,6 +11,11 @@ import type { Shard } from '../../lib/shard.ts';
 
 /** A nightly run gives up a replay after this many runs that neither passed nor showed its finding. */
 const UNDECIDED_RUNS_MAX = 3;
+/** No replay of an open finding starts after this share of the budget. */
+const OPEN_BUDGET_SHARE = 0.3;
+/** The same for the fixed findings, whose replays are regression tests. */
+const FIXED_BUDGET_SHARE = 0.05;
+const FIXED_RUNS_MAX = 3;
 
 /** Changes if the combination tests another store, or in another way. Its replays then no longer apply. */
 export function digestCombination({ options }: Combination): string {
@@ -25,7 +30,7 @@ export function digestCombination({ options }: Combination): string {
  * SAFETY: a replay names its cluster and its faults, which the suite may no longer allow.
  */
 export function findReplayCombination(
-  { replay }: TrackedFinding,
+  { life: { replay } }: TrackedFinding,
   combinations: readonly Combination[],
 ): Combination | undefined {
   return combinations.find(
@@ -35,7 +40,7 @@ export function findReplayCombination(
 
 /** Returns the combination of a replay if its options have changed since the finding. */
 export function findChangedCombination(
-  { replay }: TrackedFinding,
+  { life: { replay } }: TrackedFinding,
   combinations: readonly Combination[],
 ): Combination | undefined {
   return combinations.find(
@@ -55,62 +60,134 @@ export function isOfShard({ finding }: TrackedFinding, cell: Combination, shard:
  * @throws UserError (`infrastructure`, GONG-E041)
  */
 export async function writeTrackedReplay(
-  { replay, counts, finding }: TrackedFinding,
+  { life, finding, id }: TrackedFinding,
   cell: Combination,
   folder: string,
 ): Promise<string> {
-  const file = path.join(folder, `replay-${hash('sha256', finding).slice(0, 8)}.json`);
+  const { replay, counts, passesToConfirm } = life;
+  const file = path.join(folder, `replay-${id.slice(0, 8)}.json`);
   const options = { ...replay?.content.options, expect: cell.options.expect };
-  const reproduction = { ...counts, passesToConfirm: countPassesToConfirm(counts) };
-  await writeJson(file, { ...replay?.content, finding, options, reproduction });
+  const reproduction = { ...counts, passesToConfirm };
+  await writeJson(file, {
+    ...replay?.content,
+    finding,
+    cause: replay?.cause,
+    options,
+    reproduction,
+  });
   return file;
 }
 
+interface ReplayContext {
+  readonly night: string;
+  /** The runs of this nightly run. */
+  readonly runs: readonly LoggedRun[];
+  readonly budgetS: number;
+  readonly combinations: readonly Combination[];
+  readonly shard: Shard;
+}
+
+/** Returns the runs of a finding's replay among `runs`. */
+export function listReplayRuns(
+  { failures, names }: TrackedFinding,
+  runs: readonly LoggedRun[],
+): readonly LoggedRun[] {
+  return runs.filter(
+    ({ purpose, origin, finding = '' }) =>
+      purpose === 'replay' && (origin === undefined ? names.has(finding) : failures.has(origin)),
+  );
+}
+
 /**
- * Chooses the open finding of an earlier nightly run that has had the fewest replays in this one. A
- * finding that has recurred is replayed only to measure its rate.
- *
- * @param now.runs - the runs of this nightly run
+ * Selects the open finding of an earlier nightly run that has had the fewest replays in this one, and
+ * after those the fixed finding whose replay has waited longest.
  */
+export function selectReplay(
+  tracked: readonly TrackedFinding[],
+  now: ReplayContext,
+): { readonly one: TrackedFinding; readonly cell: Combination } | undefined {
+  const all = tracked.flatMap((one) => {
+    const cell = findReplayCombination(one, now.combinations);
+    if (cell === undefined || !isOfShard(one, cell, now.shard)) return [];
+    const { closed, lastPass } = one.life;
+    const isFixed = closed?.why === 'fixed' && closed.run.night !== now.night;
+    return {
+      one,
+      cell,
+      isFixed,
+      own: listReplayRuns(one, now.runs),
+      lastAt: lastPass?.run.at ?? '',
+    };
+  });
+  const [open, fixed] = [all.filter((each) => !each.isFixed), all.filter((each) => each.isFixed)];
+  const hasTime = (group: typeof all, share: number): boolean =>
+    group.flatMap(({ own }) => own).reduce((sum, run) => sum + run.seconds, 0) <
+    share * now.budgetS;
+  const dueOpen = open.filter(({ one, own }) => isOpenReplayDue(one, own, now.night));
+  const dueFixed = fixed.filter(
+    ({ one, own }) =>
+      !one.nights.has(now.night) &&
+      own.length < FIXED_RUNS_MAX &&
+      own.every(({ replayed }) => replayed === 'passed'),
+  );
+  const [next] = [
+    ...(hasTime(open, OPEN_BUDGET_SHARE) ? dueOpen : []).toSorted(
+      (a, b) => a.own.length - b.own.length,
+    ),
+    ...(hasTime(fixed, FIXED_BUDGET_SHARE) ? dueFixed : []).toSorted(
+      (a, b) => a.own.length - b.own.length || a.lastAt.localeCompare(b.lastAt),
+    ),
+  ];
+  return next;
+}
+
+/** A finding that has recurred is replayed only to measure its rate. */
+function isOpenReplayDue(
+  { life, nights }: TrackedFinding,
+  own: readonly LoggedRun[],
+  night: string,
+): boolean {
+  const count = (...outcomes: readonly LoggedRun['replayed'][]): number =>
+    own.filter(({ replayed }) => outcomes.includes(replayed)).length;
+  const isMeasured = life.counts.runs + life.passes >= MEASUREMENT_RUNS;
+  const isOver =
+    life.closed !== undefined ||
+    life.replay?.night === night ||
+    (nights.has(night) && (isMeasured || count('recurred') === 0)) ||
+    // Passes that cannot confirm a fix only show whether the finding recurs.
+    (life.lastPass?.code !== 'changed' && count('passed') >= MEASUREMENT_RUNS) ||
+    count('excused', 'changed-terms') > 0 ||
+    count('inconclusive', 'other-finding') >= Math.max(UNDECIDED_RUNS_MAX, count('passed'));
+  return !isOver;
+}
+
+/** Returns the fields by which the log relates a run of a replay to its finding. */
+export function markReplayRun({
+  finding,
+  id,
+  life,
+}: TrackedFinding): Pick<LoggedRun, 'finding' | 'origin'> {
+  return { finding, origin: life.replay?.origin ?? id };
+}
+
+/** Returns the job of the next replay. @throws UserError (`infrastructure`, GONG-E041) */
 export async function chooseReplay(
   tracked: readonly TrackedFinding[],
-  now: {
-    readonly night: string;
-    readonly runs: readonly LoggedRun[];
-    readonly combinations: readonly Combination[];
-    readonly shard: Shard;
-    readonly folder: string;
-  },
+  now: ReplayContext & { readonly folder: string },
 ): Promise<NightlyRunJob | undefined> {
-  const replays = now.runs.filter(({ purpose }) => purpose === 'replay');
-  const due = tracked.flatMap((one) => {
-    const cell = findReplayCombination(one, now.combinations);
-    const own = replays.filter(({ finding }) => finding === one.finding);
-    const count = (...outcomes: readonly LoggedRun['replayed'][]): number =>
-      own.filter(({ replayed }) => outcomes.includes(replayed)).length;
-    const isMeasured = one.counts.runs + one.passes >= MEASUREMENT_RUNS;
-    const isOver =
-      one.closed !== undefined ||
-      one.replay?.night === now.night ||
-      (one.names.has(now.night) && (isMeasured || count('recurred') === 0)) ||
-      count('excused') > 0 ||
-      count('inconclusive', 'other-finding') >= Math.max(UNDECIDED_RUNS_MAX, count('passed'));
-    return cell === undefined || isOver || !isOfShard(one, cell, now.shard)
-      ? []
-      : { one, cell, turns: own.length };
-  });
-  const [next] = due.toSorted((a, b) => a.turns - b.turns);
-  if (next?.one.replay === undefined) return undefined;
+  const next = selectReplay(tracked, now);
+  if (next?.one.life.replay === undefined) return undefined;
   const { one, cell } = next;
-  const { content } = next.one.replay;
+  const { content, cause } = next.one.life.replay;
   const { options } = content;
+  const finding = { finding: one.finding, kind: content.kind ?? one.kind, cause };
   return {
     cell,
     seed: options.seed ?? '',
     purpose: 'replay',
     options: { ...options, expect: cell.options.expect } as NightlyRunJob['options'],
-    why: `replaying ${one.finding}`,
-    marks: { finding: one.finding },
-    replay: { file: await writeTrackedReplay(one, cell, now.folder), finding: one, content },
+    why: `replaying ${one.life.closed === undefined ? '' : 'the fixed finding '}${one.finding}`,
+    marks: markReplayRun(one),
+    replay: { file: await writeTrackedReplay(one, cell, now.folder), finding, content },
   };
 }

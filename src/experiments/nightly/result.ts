@@ -90,7 +90,7 @@ export interface NightlySummaryInputs {
   readonly leftOut: readonly string[];
   /** The reasons why the nightly run stopped before its budget was spent. */
   readonly problems: readonly FailureReason[];
-  /** The reproduction command of each finding, by name. */
+  /** The reproduction command of each finding, by its id. */
   readonly repeats: ReadonlyMap<string, NightlyFinding['again']>;
   readonly states?: FindingStates | undefined;
   readonly commit?: Commit | undefined;
@@ -200,17 +200,18 @@ function listFindings(
   all: readonly LoggedRun[],
   { repeats, states }: NightlySummaryInputs,
 ): readonly NightlyFinding[] {
-  const findings = groupRunsByFinding(all).map(({ name, runs }) => {
-    const { again: replay, ...life } = states?.seen.get(name) ?? {};
+  const findings = groupRunsByFinding(all, states?.tracked).map(({ name, tracked, runs }) => {
+    const { id, cause } = tracked;
+    const { again: replay, ...life } = states?.seen.get(id) ?? {};
     const command = runs.find(({ again }) => again !== undefined)?.again;
     const again =
       command === undefined
-        ? ((replay && replay.runs > 0 && !repeats.get(name)?.runs ? replay : repeats.get(name)) ??
+        ? ((replay && replay.runs > 0 && !repeats.get(id)?.runs ? replay : repeats.get(id)) ??
           replay ??
           null)
         : { command, how: 'in simulated time', failed: 1, runs: 1 };
-    const sentence = runs.find(({ finding }) => finding === name)?.sentence ?? null;
-    return { name, ...life, sentence, diagnosis: chooseDiagnosis(runs), runs, again };
+    const sentence = (runs.find(({ finding }) => finding === name) ?? runs[0])?.sentence ?? null;
+    return { name, cause, ...life, sentence, diagnosis: chooseDiagnosis(runs), runs, again };
   });
   return sortNewFirst(findings);
 }

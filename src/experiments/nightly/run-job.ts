@@ -104,15 +104,20 @@ async function runReplay(
     result,
   );
   const { exit, why, record, seconds } = result;
+  const tested = record?.manifest?.program;
+  const program = tested && { program: { target: cell.target, ...tested } };
   if (failure === undefined || record === undefined)
-    return { facts: { exit, replayed, ...(exit !== EXIT.pass && { sentence: why }) }, seconds };
+    return {
+      facts: { exit, replayed, ...program, ...(exit !== EXIT.pass && { sentence: why }) },
+      seconds,
+    };
   // A suite may give a target another name.
   const named = {
     ...failure,
     finding: cell.target + failure.finding.slice(record.manifest?.target.length),
   };
   const found = replayed === 'recurred' ? named : { exit, otherFinding: named };
-  return { facts: { ...found, replayed, directory: record.paths.root }, seconds };
+  return { facts: { ...found, replayed, ...program, directory: record.paths.root }, seconds };
 }
 
 function toJobResult(

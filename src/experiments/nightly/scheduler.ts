@@ -3,7 +3,8 @@ import { UserError } from '../../lib/user-error.ts';
 import { type Combination, nameScope } from './combinations.ts';
 import { chooseNextRun } from './choose.ts';
 import { isSelfTestDue } from './detection-rate.ts';
-import { groupRunsByFinding } from './findings.ts';
+import { identifyFailure } from './failures.ts';
+import { type FailedRunGroup, groupRunsByFinding } from './findings.ts';
 import { didRunTestStore, type NightlyLog } from './log.ts';
 import type { LoggedRun, ReplayContent } from './log-line.ts';
 import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
@@ -25,7 +26,7 @@ import {
   measureOwedSeconds,
   type NightlyClock,
 } from './hunt-slices.ts';
-import { chooseReplay, findChangedCombination, isOfShard } from './replays.ts';
+import { chooseReplay, findChangedCombination, isOfShard, markReplayRun } from './replays.ts';
 import type { RunLogFields } from './run-facts.ts';
 import { selectSuiteLines, type TrackedFinding } from './tracked-findings.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
@@ -38,8 +39,6 @@ import type { Shard } from '../../lib/shard.ts';
 const REPRODUCTION_BUDGET_SHARE = 0.6;
 /** The maximum share of the budget for minimizing the faults of a reproduced finding. */
 const FAULT_MINIMIZATION_BUDGET_SHARE = 0.3;
-/** No replay of an earlier finding starts after this share of the budget. */
-const REPLAY_BUDGET_SHARE = 0.3;
 /** A nightly run that has detected no planted bug tries this many, even beyond its budget. */
 const MISSED_SELF_TESTS_MAX = 3;
 /** The exit codes of a run that a signal ended before the run had a result. */
@@ -84,6 +83,8 @@ export class NightlyScheduler {
   readonly #memory: FindingMemory;
   /** The abandoned targets. A resumed run tries them again, and the log keeps the failure. */
   readonly #abandoned = new Set<string>();
+  /** The ids of the failures whose repeats have ended. */
+  readonly #shrunk = new Set<string>();
   #abortReason: string | undefined;
 
   constructor(options: SchedulerOptions) {
@@ -111,6 +112,7 @@ export class NightlyScheduler {
   async run(): Promise<void> {
     const { signal } = this.#options;
     try {
+      await this.#memory.logAncestry();
       this.#closeChangedFindings();
       while (!signal.aborted && this.#abortReason === undefined) {
         const confirmation = this.#crashConfirmationJob() ?? this.#extraSelfTestJob();
@@ -129,33 +131,50 @@ export class NightlyScheduler {
     return this.#memory.tracked;
   }
 
+  get #findings(): readonly FailedRunGroup[] {
+    return groupRunsByFinding(this.runs, this.tracked);
+  }
+
   /** Logs the replay of each finding of the other jobs, as hunts do for theirs. */
   async logReplays(): Promise<void> {
-    for (const { name, runs } of groupRunsByFinding(this.runs)) {
-      const [run] = runs;
-      if (run === undefined || run.seeds !== undefined || this.#hasEarlierReplay(run)) continue;
-      try {
-        const { cell, ...content } = (await this.#repeats.describeReplay(name)) ?? {};
-        if (cell !== undefined)
-          this.#memory.logReplay(cell, { ...run, finding: name }, content as ReplayContent);
-      } catch (error) {
+    // A replay may show that some failures of its finding have another cause.
+    for (let next = this.#findUnshrunk(); next !== undefined; next = this.#findUnshrunk()) {
+      await this.#logReplay(next).catch((error: unknown) => {
         // The reports fail on the same disk, and name the cause.
         if (!(error instanceof UserError)) throw error;
-      }
+      });
     }
+  }
+
+  #findUnshrunk(isWanted: (first: LoggedRun) => boolean = () => true): FailedRunGroup | undefined {
+    return this.#findings.find(
+      ({ runs: [run] }) =>
+        run !== undefined &&
+        // Simulated findings are deterministic and need no attempts.
+        run.seeds === undefined &&
+        !this.#shrunk.has(identifyFailure(run)) &&
+        !this.#hasEarlierReplay(run) &&
+        isWanted(run),
+    );
+  }
+
+  async #logReplay(finding: FailedRunGroup): Promise<void> {
+    for (const first of finding.runs.slice(0, 1)) this.#shrunk.add(identifyFailure(first));
+    const { cell, run, ...content } = (await this.#repeats.describeReplay(finding)) ?? {};
+    if (cell && run) this.#memory.logReplay(cell, run, content as ReplayContent);
   }
 
   /** Returns the best known command to reproduce each finding whose run directory still exists. */
   async listReproductionCommands(): Promise<NightlySummaryInputs['repeats']> {
     const repeats = new Map<string, NightlyFinding['again']>();
-    for (const { name, runs } of groupRunsByFinding(this.runs)) {
-      if (runs.some(({ seeds }) => seeds !== undefined)) continue;
-      const repeat = await this.#repeats.bestReproduction(name).catch((error: unknown) => {
+    for (const finding of this.#findings) {
+      if (finding.runs.some(({ seeds }) => seeds !== undefined)) continue;
+      const repeat = await this.#repeats.bestReproduction(finding).catch((error: unknown) => {
         // The schedule cannot be written. The finding is reported without a command.
         if (error instanceof UserError) return undefined;
         throw error;
       });
-      if (repeat !== undefined) repeats.set(name, repeat);
+      if (repeat !== undefined) repeats.set(finding.tracked.id, repeat);
     }
     return repeats;
   }
@@ -165,10 +184,14 @@ export class NightlyScheduler {
     const { combinations, shard } = this.#options;
     for (const tracked of this.tracked) {
       const cell = findChangedCombination(tracked, combinations);
-      if (cell === undefined || tracked.closed !== undefined || !isOfShard(tracked, cell, shard))
+      if (
+        cell === undefined ||
+        tracked.life.closed !== undefined ||
+        !isOfShard(tracked, cell, shard)
+      )
         continue;
       const job = { cell, seed: tracked.first.seed, purpose: 'replay' } as const;
-      this.#logRun(job, { exit: null, finding: tracked.finding, replayed: 'changed-terms' }, 0);
+      this.#logRun(job, { exit: null, ...markReplayRun(tracked), replayed: 'changed-terms' }, 0);
     }
   }
 
@@ -205,10 +228,8 @@ export class NightlyScheduler {
   async #nextReplayJob(): Promise<NightlyRunJob | undefined> {
     const { name: night, budgetS, shard, folder } = this.#options;
     const { runs } = this;
-    const spentS = runs.reduce((sum, run) => sum + (run.purpose === 'replay' ? run.seconds : 0), 0);
-    if (spentS >= REPLAY_BUDGET_SHARE * budgetS) return undefined;
     const combinations = this.#activeCombinations();
-    return chooseReplay(this.tracked, { night, runs, combinations, shard, folder });
+    return chooseReplay(this.tracked, { night, runs, budgetS, combinations, shard, folder });
   }
 
   #nextHuntJob(hunts: readonly Combination[], isLast: boolean): NightlyRunJob | undefined {
@@ -223,7 +244,7 @@ export class NightlyScheduler {
       `hunting for ${Math.round(times.budgetNs / 1e9)} s`,
     );
     const scope = nameScope(cell);
-    const logged = new Set<string | undefined>();
+    const logged = new Map<string | undefined, LoggedRun>();
     const slice: NightlyRunJob['slice'] = {
       ...times,
       turns: findTurnRecord(past, cell.id),
@@ -231,15 +252,13 @@ export class NightlyScheduler {
       turnOffset: this.runs.some((run) => run.cell === cell.id)
         ? 0
         : (shard.index - 1) / shard.count,
-      isKnown: (failure) => this.#memory.findReplay({ ...failure, scope }) !== undefined,
+      isKnown: (failure) => this.#memory.isKnown(failure, scope),
       onFinding: (facts, content) => {
-        const finding = this.#memory.findName({ ...facts, scope });
-        const isShrunk = logged.has(facts.directory);
-        const needsReplay = isShrunk || this.#memory.findReplay({ ...facts, scope }) === undefined;
-        logged.add(facts.directory);
-        if (!isShrunk) this.#logRun(job, { ...facts, finding }, 0);
-        if (needsReplay && content !== undefined)
-          this.#memory.logReplay(cell, { finding, scope }, content);
+        const saved = logged.get(facts.directory);
+        const run = saved ?? this.#logRun(job, facts, 0);
+        logged.set(facts.directory, run);
+        const needsReplay = saved !== undefined || this.#memory.findReplay(run) === undefined;
+        if (needsReplay && content !== undefined) this.#memory.logReplay(cell, run, content);
       },
       report: (line) => report(`${escapeToOneLine(line)}\n`),
     };
@@ -282,9 +301,9 @@ export class NightlyScheduler {
       (cell) =>
         cell.simulated === undefined || nextSeedRange(cell, simulatedSeeds, current) !== undefined,
     );
-    const replayed = this.tracked.filter(({ replay }) => replay !== undefined);
-    const hasReplay = ({ night, finding = '' }: LoggedRun): boolean =>
-      replayed.some(({ names }) => names.get(night)?.has(finding));
+    const replayed = this.tracked.filter(({ life }) => life.replay !== undefined);
+    const hasReplay = (run: LoggedRun): boolean =>
+      replayed.some(({ failures }) => failures.has(identifyFailure(run)));
     const chosen = chooseNextRun(open, log.runs, { night: name, versionOf, fresh, hasReplay });
     if (chosen === undefined) return undefined;
     const { cell, seed, why } = chosen;
@@ -337,9 +356,7 @@ export class NightlyScheduler {
     const has = ({ id }: Combination, isSuch: (run: LoggedRun) => boolean): boolean =>
       byCell.get(id)?.some(isSuch) === true;
     // A target with a finding would fail with any bug.
-    const found = new Set(
-      groupRunsByFinding(this.runs).flatMap(({ runs }) => runs.map(({ cell }) => cell)),
-    );
+    const found = new Set(this.#findings.flatMap(({ runs }) => runs.map(({ cell }) => cell)));
     const failing = this.#options.combinations.filter(({ id }) => found.has(id));
     const wasSimulated = searches.at(-1)?.seeds !== undefined;
     const candidates = combinations.filter(
@@ -364,15 +381,12 @@ export class NightlyScheduler {
     const { budgetS } = this.#options;
     if (spentS > REPRODUCTION_BUDGET_SHARE * budgetS) return undefined;
     if (this.#isBudgetNeededForFirstRuns(combinations)) return undefined;
-    for (const { name: finding, runs } of groupRunsByFinding(this.runs)) {
-      const [run] = runs;
-      const cell = combinations.find(({ id }) => id === run?.cell);
-      if (run === undefined || this.#hasEarlierReplay(run)) continue;
-      // Simulated findings are deterministic and need no attempts.
-      if (cell === undefined || cell.simulated !== undefined) continue;
-      const mayMinimize = spentS <= FAULT_MINIMIZATION_BUDGET_SHARE * budgetS;
-      const next = await this.#repeats.nextReproduction(finding, mayMinimize);
+    const mayMinimize = spentS <= FAULT_MINIMIZATION_BUDGET_SHARE * budgetS;
+    const isActive = ({ cell }: LoggedRun): boolean => combinations.some(({ id }) => id === cell);
+    for (let one = this.#findUnshrunk(isActive); one; one = this.#findUnshrunk(isActive)) {
+      const next = await this.#repeats.nextReproduction(one, mayMinimize);
       if (next !== undefined) return next;
+      await this.#logReplay(one);
     }
     return undefined;
   }

@@ -8,6 +8,14 @@ import { formatCommit } from './commit.ts';
 import type { CombinationResult, NightlyFinding, NightlyResult } from './result.ts';
 import { describeSubject } from '../../report/subject-facts.ts';
 
+/** Returns the state of a finding. In JSON, a reopened one is `new`. */
+export function labelState({
+  state,
+  reopened,
+}: NightlyFinding): 'new' | 'reopened' | 'recurring' | undefined {
+  return state === 'new' && reopened ? 'reopened' : state;
+}
+
 /** Whether a run or a trial has passed. */
 function hasTestedAnything({ cells, hunts = [], reasons }: NightlyResult): boolean {
   const hasPassedRun = ({ cell, runs }: CombinationResult): boolean => {
@@ -29,14 +37,16 @@ function hasTestedAnything({ cells, hunts = [], reasons }: NightlyResult): boole
 /** Returns a headline such as `2 findings (1 new, 1 recurring), 1 fixed`. */
 export function describeFindingCount(result: NightlyResult): string {
   const { findings, absentFindings = [], cells, exit, blind } = result;
-  const count = (all: readonly { readonly state?: string }[], ...states: readonly string[]) =>
-    states.flatMap((state) => {
-      const { length } = all.filter((one) => one.state === state);
-      return length === 0
-        ? []
-        : `${length} ${state === 'open' ? 'not yet confirmed as fixed' : state}`;
+  const count = (all: readonly (string | undefined)[], ...labels: readonly string[]) =>
+    labels.flatMap((label) => {
+      const { length } = all.filter((one) => one === label);
+      return length === 0 ? [] : `${length} ${label}`;
     });
-  const seen = count(findings, 'new', 'recurring').join(', ');
+  const seen = count(findings.map(labelState), 'new', 'reopened', 'recurring').join(', ');
+  const [open, unchanged] = ['not yet confirmed as fixed', 'did not recur on the same code'];
+  const absent = absentFindings.map(({ state, passedOn }) =>
+    state !== 'open' ? state : passedOn === 'same' ? unchanged : open,
+  );
   const withoutFinding =
     cells.length === 0 && exit === EXIT.pass
       ? 'nothing to do'
@@ -53,7 +63,7 @@ export function describeFindingCount(result: NightlyResult): string {
     findings.length === 0
       ? withoutFinding
       : plural(findings.length, 'finding') + (seen && ` (${seen})`);
-  return [head, ...count(absentFindings, 'fixed', 'open')].join(', ');
+  return [head, ...count(absent, 'fixed', open, unchanged)].join(', ');
 }
 
 export function describeCommit({ commit }: NightlyResult): string | undefined {

@@ -1,165 +1,182 @@
-/** Derives the life of each finding from the log, which is all that CI keeps between nightly runs. */
-import { EXIT } from '../../lib/exit-codes.ts';
-import { countPassesToConfirm } from '../hunt/reproduce.ts';
-import type { ReproductionCounts } from '../hunt/shrink.ts';
-import { isSameFinding } from '../outcome/recurrence.ts';
+/** Assigns each failure in the log to a finding. The log is all that CI keeps between nightly runs. */
+import type { FindingCause, FindingIdentity } from '../../results/finding.ts';
+import { joinCauses } from '../outcome/finding-cause.ts';
+import { CAUSES_BY_SYMPTOM, isSameFinding } from '../outcome/recurrence.ts';
+import { CodeHistory } from './code-history.ts';
 import type { Commit } from './commit.ts';
-import { listDecidingRuns } from './findings.ts';
+import { collectCauses, identifyFailure, listDecidingRuns } from './failures.ts';
+import { FindingStatus, type Lineage } from './finding-status.ts';
 import type { NightlyLog } from './log.ts';
 import type { LoggedReplay, LoggedRun } from './log-line.ts';
-import type { FindingIdentity } from '../../results/finding.ts';
-
-/** A replay that has never failed is given up after this many passes. */
-const UNMEASURED_PASSES_MAX = 30;
 
 export interface NightAndCommit {
   readonly night: string;
   readonly commit?: Commit | undefined;
 }
 
-/** Why a finding is no longer tracked. */
-export type Closure = 'fixed' | 'never-reproduced' | 'changed-terms' | 'lapsed';
+export type ScopedFailure = FindingIdentity & Pick<LoggedRun, 'scope'>;
 
-export interface TrackedFinding extends FindingIdentity {
+export interface TrackedFinding extends ScopedFailure {
+  /** The id of the first failure. */
+  readonly id: string;
+  finding: string;
+  cause: FindingCause;
   readonly first: LoggedRun;
-  /** The names under which each nightly run has seen the finding. */
-  readonly names: Map<string, Set<string>>;
-  replay: LoggedReplay | undefined;
-  /** The runs of the replay at times when the bug was present. */
-  counts: ReproductionCounts;
-  /** The passes of the replay since the finding was last seen. */
-  passes: number;
-  /** The passes since the replay itself last failed. */
-  quietPasses: number;
-  closed: (NightAndCommit & { readonly why: Closure }) | undefined;
+  /** The failures by their ids. */
+  readonly failures: Map<string, LoggedRun>;
+  /** The nightly runs that have seen the finding, and the names of its failures. */
+  readonly nights: Set<string>;
+  readonly names: Set<string>;
+  readonly life: FindingStatus;
+  readonly history: CodeHistory;
 }
 
-/** The lines of the nightly runs of one suite. */
+type TrackedLines = Pick<NightlyLog, 'runs' | 'replays'> & Partial<Pick<NightlyLog, 'ancestry'>>;
+
+/** The lines of the nightly runs of one suite, including the `current` one. */
 export function selectSuiteLines(
-  { runs, marks, replays }: Pick<NightlyLog, 'runs' | 'marks' | 'replays'>,
+  { runs, marks, replays, ancestry = [] }: TrackedLines & Pick<NightlyLog, 'marks'>,
   suite: string,
-): Pick<NightlyLog, 'runs' | 'replays'> {
+  current?: string,
+): Required<TrackedLines> {
   const nights = new Set(marks.flatMap((mark) => (mark.suite === suite ? [mark.night] : [])));
-  const isOwn = ({ night }: NightAndCommit): boolean => nights.has(night);
-  return { runs: runs.filter(isOwn), replays: replays.filter(isOwn) };
+  const isOwn = ({ night }: NightAndCommit): boolean => night === current || nights.has(night);
+  return { runs: runs.filter(isOwn), replays: replays.filter(isOwn), ancestry };
+}
+
+/** Older logs lack the kind and the scope, but one combination has one scope. */
+export function describeFailure({
+  kind,
+  anomaly,
+  scope,
+  cell,
+}: LoggedRun): Pick<ScopedFailure, 'kind' | 'scope'> {
+  return { kind: kind ?? anomaly, scope: scope ?? cell };
+}
+
+/** One bug appears under the names of many workloads, but only with the same target and settings. */
+export function mayBeOneFinding(one: ScopedFailure, other: ScopedFailure): boolean {
+  const isSameStore =
+    one.finding === other.finding || (one.scope !== undefined && one.scope === other.scope);
+  return isSameStore && isSameFinding(one, other);
+}
+
+/** Returns the finding of a failure. A fixed one returns only if no open one fits. */
+export function findTracked(
+  all: readonly TrackedFinding[],
+  failure: ScopedFailure,
+  run: Parameters<FindingStatus['accepts']>[0],
+): TrackedFinding | undefined {
+  const rank = ({ life, names }: TrackedFinding): number =>
+    2 * Number(life.closed !== undefined && life.closed.run.night !== run.night) +
+    Number(!names.has(failure.finding));
+  return all
+    .filter((one) => one.life.accepts(run) && mayBeOneFinding(one, failure))
+    .toSorted((a, b) => rank(a) - rank(b))[0];
 }
 
 /**
- * One bug appears under the names of many workloads. Failures of the same kind are therefore one
- * finding, as long as they concern the same target with the same settings.
+ * Returns every finding of a suite, oldest first.
+ *
+ * @param tip - the commit for which the findings are open or fixed; by default, that of the last run
  */
-export function findTracked(
-  all: readonly TrackedFinding[],
-  failure: FindingIdentity & Pick<LoggedRun, 'scope'>,
-): TrackedFinding | undefined {
-  return (
-    all.find(({ finding }) => finding === failure.finding) ??
-    all.find(
-      (one) =>
-        failure.scope !== undefined &&
-        one.first.scope === failure.scope &&
-        isSameFinding(one, failure),
-    )
-  );
-}
-
-/** Whether the replay has passed so often, while the search still had the finding, that it cannot confirm a fix. */
-export function isReplayOutdated({ replay, quietPasses }: TrackedFinding): boolean {
-  const measured = replay?.content.reproduction;
-  return quietPasses >= ((measured && countPassesToConfirm(measured)) ?? UNMEASURED_PASSES_MAX);
-}
-
-/** Returns every finding of a suite, oldest first. A finding that returns after its fix is a new one. */
-export function trackFindings({
-  runs,
-  replays,
-}: Pick<NightlyLog, 'runs' | 'replays'>): readonly TrackedFinding[] {
-  const all: TrackedFinding[] = [];
-  let current: TrackedFinding[] = [];
-  const passes = runs.filter(
-    ({ purpose, replayed }) => purpose === 'replay' && replayed !== 'recurred',
-  );
+export function trackFindings(lines: TrackedLines, tip?: Commit): readonly TrackedFinding[] {
   // The lines of merged shards are not in the order of time.
-  const lines = [...listDecidingRuns(runs), ...passes, ...replays].toSorted(
-    (a, b) => Number(a.at > b.at) - Number(a.at < b.at),
-  );
-  for (const line of lines) {
-    // The search of the same nightly run may still refute a fix.
-    current = current.filter(({ closed }) => (closed?.night ?? line.night) === line.night);
-    const named = current.find(({ finding }) => finding === line.finding);
+  const byTime = (a: { at: string }, b: { at: string }): number =>
+    Number(a.at > b.at) - Number(a.at < b.at);
+  const runs = lines.runs.toSorted(byTime);
+  const history = new CodeHistory(runs, lines.ancestry ?? []);
+  const includes = history.selectLineage(tip ?? runs.at(-1)?.commit);
+  const tracker = new Tracker({ history, includes }, lines.replays);
+  for (const line of [...runs, ...lines.replays].toSorted(byTime)) tracker.add(line);
+  return tracker.all;
+}
+
+class Tracker {
+  readonly all: TrackedFinding[] = [];
+  readonly #lineage: Lineage;
+  readonly #causeOf: ReturnType<typeof collectCauses>;
+  /** By the id of each failure. */
+  readonly #origins = new Map<
+    string | undefined,
+    { readonly tracked: TrackedFinding; readonly cause: FindingCause; readonly isCurrent: boolean }
+  >();
+
+  constructor(lineage: Lineage, replays: readonly LoggedReplay[]) {
+    this.#lineage = lineage;
+    this.#causeOf = collectCauses(replays);
+  }
+
+  add(line: LoggedRun | LoggedReplay): void {
     if (line.type === 'replay') {
-      if (named !== undefined) adoptReplay(named, line);
-    } else if (line.purpose === 'replay' && line.replayed !== 'recurred') {
-      if (named !== undefined) recordQuietReplay(named, line);
-    } else if (line.finding === undefined) {
-      for (const one of current) recordRetriedSeed(one, line);
-    } else {
-      const { finding, kind, scope } = line;
-      const known = findTracked(current, { finding, kind, scope });
-      const tracked = known ?? createTracked(line, finding);
-      if (known === undefined) for (const list of [all, current]) list.push(tracked);
-      recordSighting(tracked, line, finding);
+      const { isCurrent = true, cause } = this.#origins.get(line.origin) ?? {};
+      const tracked = this.#findOwner(line);
+      tracked?.life.adoptReplay({ ...line, cause: cause ?? tracked.cause }, isCurrent);
+      return;
+    }
+    if (line.purpose === 'replay' && line.replayed !== 'recurred') {
+      const tracked = this.#findOwner(line);
+      tracked?.life.recordQuietReplay(line);
+      const { finding = '', kind } = line.otherFinding ?? {};
+      if (kind && tracked && isSameFinding({ finding, kind }, { ...tracked, cause: undefined }))
+        tracked.life.recordLookalike(line);
+      if (line.otherFinding === undefined) return;
+    }
+    for (const run of listDecidingRuns([line])) {
+      if (run.finding !== undefined) this.#addFailure(run, run.finding);
+      else for (const one of this.all) if (!one.nights.has(run.night)) one.life.recordSearch(run);
     }
   }
-  return all;
+
+  /** Returns the finding of a replay or of its run. Older logs have only the name. */
+  #findOwner(line: LoggedRun | LoggedReplay): TrackedFinding | undefined {
+    const known = this.#origins.get(line.origin)?.tracked;
+    if (known !== undefined) return known;
+    const named = this.all.filter(
+      ({ names, life }) => names.has(line.finding ?? '') && life.accepts(line),
+    );
+    return named.findLast(({ life }) => life.closed === undefined) ?? named.at(-1);
+  }
+
+  #addFailure(run: LoggedRun, finding: string): void {
+    const id = identifyFailure(run);
+    const cause = this.#causeOf(run, id);
+    const failure = { ...describeFailure(run), finding, cause };
+    // The job of a replay has already compared the causes.
+    const replayed = run.purpose === 'replay' ? this.#findOwner(run) : undefined;
+    const tracked =
+      replayed ?? findTracked(this.all, failure, run) ?? this.#create(run, id, failure);
+    if (replayed === undefined) tracked.cause = joinCauses(tracked.cause, cause);
+    if (isBetterNamed(run, tracked)) tracked.finding = finding;
+    tracked.failures.set(id, run);
+    tracked.nights.add(run.night);
+    tracked.names.add(finding);
+    this.#origins.set(id, { tracked, cause, isCurrent: tracked.life.recordFailure(run) });
+  }
+
+  #create(
+    first: LoggedRun,
+    id: string,
+    failure: ScopedFailure & { cause: FindingCause },
+  ): TrackedFinding {
+    const tracked: TrackedFinding = {
+      ...failure,
+      id,
+      first,
+      failures: new Map(),
+      nights: new Set(),
+      names: new Set(),
+      life: new FindingStatus(first, this.#lineage),
+      history: this.#lineage.history,
+    };
+    this.all.push(tracked);
+    return tracked;
+  }
 }
 
-function createTracked(first: LoggedRun, finding: string): TrackedFinding {
-  const state = { counts: { runs: 0, failed: 0 }, passes: 0, quietPasses: 0 };
-  return {
-    finding,
-    kind: first.kind,
-    first,
-    names: new Map(),
-    replay: undefined,
-    ...state,
-    closed: undefined,
-  };
-}
-
-function adoptReplay(tracked: TrackedFinding, replay: LoggedReplay): void {
-  const counts = replay.content.reproduction ?? { runs: 0, failed: 0 };
-  // Several shards may have found it.
-  const isUsable = tracked.closed === undefined && !isReplayOutdated(tracked);
-  if (isUsable && counts.failed < tracked.counts.failed) return;
-  Object.assign(tracked, { replay, counts, passes: 0, quietPasses: 0, closed: undefined });
-}
-
-/** The passes since the last sighting happened with the bug present, so they lower its rate. */
-function recordSighting(
-  tracked: TrackedFinding,
-  { night, purpose }: LoggedRun,
-  name: string,
-): void {
-  const { counts, passes, names } = tracked;
-  const failed = Number(purpose === 'replay');
-  names.set(night, new Set([...(names.get(night) ?? []), name]));
-  tracked.counts = {
-    ...counts,
-    runs: counts.runs + passes + failed,
-    failed: counts.failed + failed,
-  };
-  tracked.passes = 0;
-  if (failed > 0) tracked.quietPasses = 0;
-  if (tracked.closed?.why !== 'changed-terms') tracked.closed = undefined;
-}
-
-function recordQuietReplay(tracked: TrackedFinding, { replayed, night, commit }: LoggedRun): void {
-  const close = (why: Closure): void => void (tracked.closed = { why, night, commit });
-  if (replayed === 'changed-terms') return close('changed-terms');
-  if (replayed !== 'passed') return;
-  tracked.passes++;
-  tracked.quietPasses++;
-  const needed = countPassesToConfirm(tracked.counts);
-  if (tracked.passes >= (needed ?? UNMEASURED_PASSES_MAX))
-    close(needed === null ? 'never-reproduced' : 'fixed');
-}
-
-/** Without a replay, the seed runs again. A pass proves a fix only in the simulator, which is deterministic. */
-function recordRetriedSeed(tracked: TrackedFinding, run: LoggedRun): void {
-  const { first, replay } = tracked;
-  const isRetry = run.cell === first.cell && run.seed === first.seed && run.exit === EXIT.pass;
-  if (replay !== undefined || !isRetry || tracked.names.has(run.night)) return;
-  const why = run.seeds === undefined ? 'lapsed' : 'fixed';
-  tracked.closed = { why, night: run.night, commit: run.commit };
+/** In its first night, a finding that is named after a symptom takes the name of its cause. */
+function isBetterNamed(run: LoggedRun, { first, failures, finding }: TrackedFinding): boolean {
+  if (run.night !== first.night || run.anomaly === undefined) return false;
+  const symptom = failures.values().find((one) => one.finding === finding)?.anomaly;
+  return symptom !== undefined && CAUSES_BY_SYMPTOM[symptom]?.includes(run.anomaly) === true;
 }

@@ -228,7 +228,7 @@ test('a failed hunt has its finding, its replay command and its subject in the j
   expect(output.exit).toBe(1);
   expect(listErrors(output)[0]).toContain('violation');
   const summary = job.read('job.md');
-  expect(summary).toContain(`\n## ${findings[0].name}\n`);
+  expect(summary).toContain(`\n## ${findings[0].diagnosis.title}\n\n${findings[0].name}.\n`);
   expect(summary).toContain(`\n${findings[0].command}\n`);
   expect(summary).toContain('\nPLANTED BUG client-reads-old-values');
   expect(summary).toContain(`\ntested raft ${program.version}, seed ${seed}\n`);

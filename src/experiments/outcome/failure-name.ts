@@ -14,8 +14,9 @@ import {
 import { describeLastFault } from '../../report/text/diagnosis.ts';
 import type { ClusterFinding, TimestampedNodeExit } from '../../results/cluster-log.ts';
 import { describeFailurePlace } from '../../report/text/storage.ts';
-import type { FindingDiagnosis } from '../../results/diagnosis.ts';
+import type { Diagnosis, FindingDiagnosis } from '../../results/diagnosis.ts';
 import { nodeLogPath } from '../../results/paths.ts';
+import { classifyFaults } from './finding-cause.ts';
 import { type RunExitAndAnomalies, summarizeRun } from './summarize-run.ts';
 import type { FailureKind } from '../../results/finding.ts';
 
@@ -59,6 +60,8 @@ export interface NamedFailure {
   readonly diagnosis?: FindingDiagnosis | undefined;
   /** The storage fault before the first failure of the run, in words. */
   readonly place?: readonly string[];
+  /** The classes of the faults that had begun before the failure. Absent in older logs. */
+  readonly priorFaults?: readonly string[] | undefined;
 }
 
 /**
@@ -89,7 +92,8 @@ export async function nameFailures(
   const nameAnomaly = (kind: AnomalyKind, sentence?: string): NamedFailure => {
     const finding = nameViolation({ target, workload, kind, breach });
     const diagnosis = findDiagnosis(record, kind);
-    return { kind, exit: EXIT.violation, finding, anomaly: kind, sentence, diagnosis };
+    const priorFaults = listPriorFaults(record, chooseDiagnosis(record, kind));
+    return { kind, exit: EXIT.violation, finding, anomaly: kind, sentence, diagnosis, priorFaults };
   };
   const failures = anomalies
     .filter(
@@ -110,7 +114,8 @@ export async function nameFailures(
     const { check: kind, severity, sentence } = observed;
     if (severity === 'warning') continue;
     const finding = `${target}: ${FINDING_NAMES[kind] ?? `violates Raft (${kind})`}`;
-    failures.push({ kind, exit: exitCodeOfFinding(observed), finding, sentence });
+    const priorFaults = listPriorFaults(record);
+    failures.push({ kind, exit: exitCodeOfFinding(observed), finding, sentence, priorFaults });
   }
   const causes = failures.filter((one) => one.exit === exit);
   if (causes.length === 0 && exit === EXIT.violation) causes.push(nameAnomaly('other'));
@@ -136,6 +141,7 @@ function nameBrokenInvariants(
       anomaly: kind,
       sentence: summary,
       diagnosis: { name, title, summary, typicalCause },
+      priorFaults: listPriorFaults(record),
     }),
   );
   return { invariants, hasOthers: broken.length === 0 || broken.length < all.length };
@@ -147,12 +153,33 @@ function listDiagnoses(record: LoadedRunDirectory | undefined, kind: AnomalyKind
 }
 
 /** Returns the diagnosis of the violations of one kind. A pattern is preferred to none. */
+function chooseDiagnosis(record: LoadedRunDirectory | undefined, kind: AnomalyKind) {
+  const own = listDiagnoses(record, kind).filter(({ name }) => name !== 'broken-invariant');
+  return own.find(({ name }) => name !== 'undiagnosed') ?? own[0];
+}
+
+/** Includes the faults of an audit. Without the operations of a diagnosis, all faults count. */
+function listPriorFaults(
+  record: LoadedRunDirectory | undefined,
+  diagnosis?: Diagnosis,
+): readonly string[] | undefined {
+  if (record === undefined) return undefined;
+  const times = diagnosis?.operations.map(({ returnTime }) => returnTime ?? Infinity) ?? [];
+  const endNs = times.length === 0 ? Infinity : Math.max(...times);
+  return classifyFaults(
+    record.faults.filter((one) =>
+      one.outcome === 'injected'
+        ? one.startedNs - (one.injectionNs ?? 0) <= endNs
+        : one.outcome !== 'skipped',
+    ),
+  );
+}
+
 function findDiagnosis(
   record: LoadedRunDirectory | undefined,
   kind: AnomalyKind,
 ): FindingDiagnosis | undefined {
-  const own = listDiagnoses(record, kind).filter(({ name }) => name !== 'broken-invariant');
-  const chosen = own.find(({ name }) => name !== 'undiagnosed') ?? own[0];
+  const chosen = chooseDiagnosis(record, kind);
   if (chosen === undefined) return undefined;
   const { name, title, summary, typicalCause } = chosen;
   const lastFault = record && describeLastFault(chosen, record)?.text;

@@ -1,5 +1,6 @@
 import { ANOMALY_KINDS, type AnomalyKind } from '../../contracts/anomaly.ts';
 import { CRASH_FINDING, type NamedFailure } from './failure-name.ts';
+import { doCausesContradict, inferCause } from './finding-cause.ts';
 import type { FailureKind, FindingIdentity } from '../../results/finding.ts';
 
 /** The possible causes of each symptom. One defect can appear as either in different runs. */
@@ -11,13 +12,16 @@ export const CAUSES_BY_SYMPTOM: Partial<Record<FailureKind, readonly AnomalyKind
 /** Whether a repeat showed its finding again, only a finding of another kind, or neither. */
 export type Recurrence = 'recurred' | 'other-finding' | 'absent';
 
-/** Violations are the same finding in any workload. Crashes must have the same fatal line. */
+/**
+ * Failures are the same finding in any workload, unless their causes contradict each other. Crashes
+ * must have the same fatal line.
+ */
 export function isSameFinding(one: FindingIdentity, other: FindingIdentity): boolean {
   if (one.kind === undefined || other.kind === undefined) return one.finding === other.finding;
   const readCause = ({ finding }: FindingIdentity): string =>
     finding.slice(finding.indexOf(CRASH_FINDING));
   if (one.kind === 'crash' && other.kind === 'crash') return readCause(one) === readCause(other);
-  return mayStandFor(one.kind, other.kind) || mayStandFor(other.kind, one.kind);
+  return !doCausesContradict(one.cause ?? inferCause(one), other.cause ?? inferCause(other));
 }
 
 /** Returns the kind that the repeats of a failed run must show. */
@@ -42,7 +46,7 @@ export function judgeRepeat(
   return { recurrence: other === undefined ? 'absent' : 'other-finding', other };
 }
 
-export function mayStandFor(kind: FailureKind, definite: FailureKind): boolean {
+function mayStandFor(kind: FailureKind, definite: FailureKind): boolean {
   // A violation is unclassified only if stale reads do not explain it.
   const unclassified = ANOMALY_KINDS.filter((one) => one !== 'stale-read');
   const causes = kind === 'other' ? unclassified : (CAUSES_BY_SYMPTOM[kind] ?? []);

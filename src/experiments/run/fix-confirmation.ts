@@ -23,15 +23,19 @@ const TEST_OPTIONS = listOptionsAffecting('setup', 'load', 'faults', 'checks');
 /** A checkout or a copy writes its files in any order, within this time. */
 const COPY_MS_MAX = 2_000;
 
+export type RunTerms = Pick<Manifest, 'terms' | 'audit'>;
+
 export interface MeasuredReplay {
   readonly passesToConfirm: number;
   /** The flags that change the load, the faults or the checks of the replay. */
   readonly changedFlags: readonly string[];
-  /** Names the part of a run's terms that differs from those of the finding, if one does. */
-  readonly findChangedTerm: (terms: Manifest['terms']) => string | undefined;
+  /** States how the terms of a run differ from those of the finding, if they do. */
+  readonly findChangedTerm: (run: RunTerms | undefined) => string | undefined;
 }
 
-const [PROMISE, WORKLOAD_FILE] = ["the target's promise", 'the workload file'];
+const PROMISE = "the target's promise has changed since the finding";
+const WORKLOAD_FILE = 'the workload file has changed since the finding';
+const AUDIT = 'the audit omitted a fault that the finding may need';
 
 /** Returns undefined unless the run replays a failure whose rate a hunt has measured. */
 export async function findMeasuredReplay(flags: GivenOptions): Promise<MeasuredReplay | undefined> {
@@ -52,13 +56,14 @@ export async function findMeasuredReplay(flags: GivenOptions): Promise<MeasuredR
   };
 }
 
-/** Names the part of the terms that has changed, if one has. */
+/** States how the terms have changed, if they have. */
 export function compareTerms(
   before: Manifest['terms'],
-  now: Manifest['terms'],
+  now: RunTerms | undefined,
 ): string | undefined {
+  if (now?.audit?.mayLackFault === true) return AUDIT;
   if (before === undefined) return undefined;
-  for (const [workload, { promise, workloadFile }] of Object.entries(now ?? {})) {
+  for (const [workload, { promise, workloadFile }] of Object.entries(now?.terms ?? {})) {
     if (workloadFile !== before[workload]?.workloadFile) return WORKLOAD_FILE;
     if (promise !== before[workload]?.promise) return PROMISE;
   }
@@ -90,7 +95,7 @@ async function inferChangedTerm(
   const stored = addImpliedOptions({ schedule });
   // The files of the faulty store may no longer exist.
   const before = (await resolve(stored)) ?? (await resolve({ ...flags, set: stored.set ?? [] }));
-  return compareTerms(before, await resolve(flags));
+  return compareTerms(before, { terms: (await resolve(flags)) ?? {} });
 }
 
 function pickTestOptions(options: GivenOptions): GivenOptions {
@@ -103,7 +108,7 @@ function pickTestOptions(options: GivenOptions): GivenOptions {
 export function assessFix(
   { passesToConfirm, changedFlags, findChangedTerm }: MeasuredReplay,
   { passed, excused }: { readonly passed: number; readonly excused: number },
-  termsOfRuns: readonly Manifest['terms'][],
+  termsOfRuns: readonly (RunTerms | undefined)[],
 ): { readonly isConfirmed: boolean; readonly text: string } {
   const refuse = (text: string) => ({ isConfirmed: false, text });
   if (excused > 0) return refuse('that is no evidence of a fix, because violations were excused');
@@ -112,8 +117,7 @@ export function assessFix(
       `that is no evidence of a fix, because ${changedFlags.join(', ')} changed the replay`,
     );
   const term = termsOfRuns.map(findChangedTerm).find((one) => one !== undefined);
-  if (term !== undefined)
-    return refuse(`that is no evidence of a fix, because ${term} has changed since the finding`);
+  if (term !== undefined) return refuse(`that is no evidence of a fix, because ${term}`);
   return passed < passesToConfirm
     ? refuse(`${passesToConfirm} passes would confirm a fix with 95 % confidence`)
     : { isConfirmed: true, text: 'that confirms a fix with 95 % confidence' };

@@ -82,9 +82,9 @@ export async function recordRevisedPlan(path: string, plan: RunPlan): Promise<vo
 function describeWorkloads(plan: RunPlan) {
   const { system, workloads } = plan;
   const [workload, terms] = [formatWorkloadNames(plan), digestCheckTerms(workloads)];
-  const model = workloads.map((one) => one.model).join(',');
+  const [model, audit] = [workloads.map((one) => one.model).join(','), plan.audit?.terms];
   if (workloads.length > 1)
-    return { workload, workloads: workloads.map((one) => one.workload.name), model, terms };
+    return { workload, workloads: workloads.map((one) => one.workload.name), model, terms, audit };
   const [sole] = workloads;
   return {
     workload,
@@ -98,5 +98,6 @@ function describeWorkloads(plan: RunPlan) {
     },
     readsNeedLeader: doReadsNeedLeader(plan),
     terms,
+    audit,
   };
 }

@@ -5,7 +5,7 @@ import { plural } from '../../lib/text.ts';
 import { buildReportJson, exitCodeName } from '../../report/index.ts';
 import { classifyRunExit, type SearchRun, tolerateInconclusiveRuns } from '../outcome/run-class.ts';
 import { parseIntegerFlag } from '../../plan/flags/flag-values.ts';
-import { assessFix, findMeasuredReplay } from './fix-confirmation.ts';
+import { assessFix, findMeasuredReplay, type RunTerms } from './fix-confirmation.ts';
 import {
   INTERRUPT_MESSAGE,
   performRun,
@@ -31,13 +31,12 @@ import {
   sendStart,
   nestControl,
 } from '../control.ts';
-import type { Manifest } from '../../results/manifest.ts';
 import { publishResult } from '../outcome/publish.ts';
 import { demoteHeadings } from '../../report/markdown.ts';
 
 const REPEATS_MAX = 100_000;
 
-type RepeatedRun = SearchRun & { readonly terms: Manifest['terms'] };
+type RepeatedRun = SearchRun & { readonly terms: RunTerms | undefined };
 
 export interface RepeatedRunRequest extends RunRequest {
   /** Replaces `performRun` in tests. */
@@ -142,6 +141,6 @@ async function performAndSummarize(
     directory,
     why: summary?.why,
     excused: summary?.excused,
-    terms: record?.manifest?.terms,
+    terms: record?.manifest,
   };
 }

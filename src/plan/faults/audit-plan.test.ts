@@ -5,7 +5,11 @@ import type { KnownViolationEntry } from '../../results/expectations.ts';
 import { planAudit } from './audit-plan.ts';
 import { planSoleWorkload } from '../run-plan.ts';
 
-async function plan(members: string, named?: string, known: Partial<KnownViolationEntry>[] = []) {
+async function planWithTerms(
+  members: string,
+  named?: string,
+  known: Partial<KnownViolationEntry>[] = [],
+) {
   using project = new ScratchProject();
   const target = project.write(
     'store.ts',
@@ -17,12 +21,18 @@ async function plan(members: string, named?: string, known: Partial<KnownViolati
   );
   const config = await planSoleWorkload({ ...DEFAULT_RUN_FLAGS, target });
   const entries = known.map((one) => ({ target: 'store', workload: 'rw-register', ...one }));
-  const { isolation, restart, omitted } = planAudit(config, {
+  const { isolation, restart, omitted, terms } = planAudit(config, {
     flags: { ...DEFAULT_RUN_FLAGS, ...(named !== undefined && { auditFaults: named }) },
     known: entries as KnownViolationEntry[],
   });
   const faults = [isolation, restart].map((one) => one && `${one.kind}:${one.shape}`);
-  return { faults, mayOverlap: isolation?.mayOverlap, why: omitted.map(({ why }) => why).join() };
+  const why = omitted.map((one) => one.why).join();
+  return { terms, faults, mayOverlap: isolation?.mayOverlap, why };
+}
+
+async function plan(...args: Parameters<typeof planWithTerms>) {
+  const { terms: _terms, ...audit } = await planWithTerms(...args);
+  return audit;
 }
 
 const weakIn = (faults: string) =>
@@ -74,3 +84,26 @@ test('an audit does not change the leader of a single node', async () => {
     why: 'a failover needs 3 nodes',
   });
 });
+
+test.each([
+  [3, `['partition', 'kill']`],
+  [3, `['kill:one']`],
+  [3, `['pause:leader', 'kill:all']`],
+  [1, `['kill', 'pause']`],
+  [1, `['pause']`],
+])(
+  'the terms of an audit of %i nodes that survive %s select its faults again',
+  async (nodes, survives) => {
+    const { terms, faults, mayOverlap } = await planWithTerms(
+      `nodes: ${nodes}, survives: ${survives}`,
+    );
+    for (const other of ['[]', `['partition', 'pause', 'kill']`])
+      expect(
+        await planWithTerms(`nodes: ${nodes}, survives: ${other}`, terms?.faults),
+      ).toMatchObject({
+        faults,
+        mayOverlap,
+        terms: { mayLackFault: false },
+      });
+  },
+);

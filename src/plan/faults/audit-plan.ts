@@ -113,7 +113,20 @@ export function planAudit(
     )
     .map((one): DrawableFault => ({ ...one, effects: [...one.effects, 'crashes-cluster'] }));
   const restart = choose('restart', restarts, 'kill:all');
+  const kinds = [...new Set([isolation?.kind, restart?.kind])].filter((kind) => kind !== undefined);
+  const isUnlisted =
+    restarts.length === 0 || (whyNoFailover === undefined && isolating.length === 0);
+  const isOmitted = restart === undefined || (whyNoFailover ?? isolation) === undefined;
+  const isUnused = ({ kind }: DrawableFault): boolean => !kinds.includes(kind);
+  const mayLackFault =
+    allowed === undefined
+      ? isUnlisted && system.isUserTarget && system.capabilities.has('processes')
+      : isOmitted && [...restarts, ...isolating].some(isUnused);
   return {
+    terms: {
+      faults: kinds.flatMap((kind) => nameShapes(usable, kind)).join() || 'none',
+      mayLackFault,
+    },
     isolation: isolation && {
       ...isolation,
       mayOverlap,
@@ -122,6 +135,12 @@ export function planAudit(
     restart,
     omitted,
   };
+}
+
+function nameShapes(usable: readonly DrawableFault[], kind: string): readonly string[] {
+  const own = usable.filter((one) => one.kind === kind);
+  const isWholeKind = own.length > 1 && own.every(({ isRestricted }) => !isRestricted);
+  return isWholeKind ? [kind] : own.map(({ shape }) => `${kind}:${shape}`);
 }
 
 function explainMissingFailover({ target, nodes }: SystemUnderTest): string | undefined {

@@ -85,7 +85,7 @@ export const nightlyLife: Scenario = {
     project.edit(STORE, /STARTS = [\d.]+;/, 'STARTS = 0;');
     await commit('fix');
     for (let night = 1; ; night++) {
-      const { exit, absentFindings = [] } = await runNight('2m');
+      const { exit, absentFindings = [] } = await runNight('5m');
       requireExit(exit, 0, 'the fixed store did not pass');
       const {
         state,
