@@ -130,6 +130,16 @@ test('a fixed finding is replayed briefly, and is bisected from its fix when it 
   expect((await night('f')).states).toEqual(['fixed']);
 });
 
+test('the replay of a fixed finding never takes the place of the only search', async () => {
+  const project = createProject();
+  const night = makeNights(project);
+  await night('a', { found: [LOST] });
+  expect((await night('b')).states).toEqual(['fixed']);
+  const beforeJob = vi.fn<NonNullable<NightScript['beforeJob']>>();
+  await runScriptedNight(project.root, { commit: 'c', budgetS: 40, beforeJob });
+  expect(beforeJob.mock.calls[0]?.[0].purpose).toBe('search');
+});
+
 test('fixed findings take turns in a short night', async () => {
   const night = makeNights();
   await night('a', { found: [LOST, { finding: 'store: twice', kind: 'duplicate' }] });

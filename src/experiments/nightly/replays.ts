@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import path from 'node:path';
 import { omitOptions } from '../../lib/options/values.ts';
 import { writeJson } from '../../results/atomic-file.ts';
-import { MEASUREMENT_RUNS } from '../hunt/reproduce.ts';
+import { estimateSeconds, MEASUREMENT_RUNS } from '../hunt/reproduce.ts';
 import type { Combination } from './combinations.ts';
 import type { NightlyRunJob } from './job.ts';
 import type { LoggedRun } from './log-line.ts';
@@ -124,8 +124,13 @@ export function selectReplay(
     group.flatMap(({ own }) => own).reduce((sum, run) => sum + run.seconds, 0) <
     share * now.budgetS;
   const dueOpen = open.filter(({ one, own }) => isOpenReplayDue(one, own, now.night));
+  // A long regression test could leave a short night no time for any search.
+  const hasSearched = now.runs.some(({ purpose }) => purpose === 'search');
+  const isShort = ({ life: { replay } }: TrackedFinding): boolean =>
+    replay !== undefined && estimateSeconds(replay.content) <= FIXED_BUDGET_SHARE * now.budgetS;
   const dueFixed = fixed.filter(
     ({ one, own }) =>
+      (hasSearched || isShort(one)) &&
       !one.nights.has(now.night) &&
       own.length < FIXED_RUNS_MAX &&
       own.every(({ replayed }) => replayed === 'passed'),
