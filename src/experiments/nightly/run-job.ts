@@ -105,9 +105,11 @@ async function runReplay(
     result,
   );
   const { exit, why, record, seconds, overdue } = result;
+  const tested = record?.manifest?.program;
+  const program = tested && { program: { target: cell.target, ...tested } };
   if (failure === undefined || record === undefined)
     return {
-      facts: { exit, replayed, overdue, ...(exit !== EXIT.pass && { sentence: why }) },
+      facts: { exit, replayed, overdue, ...program, ...(exit !== EXIT.pass && { sentence: why }) },
       seconds,
     };
   // A suite may give a target another name.
@@ -116,7 +118,10 @@ async function runReplay(
     finding: cell.target + failure.finding.slice(record.manifest?.target.length),
   };
   const found = replayed === 'recurred' ? named : { exit, otherFinding: named };
-  return { facts: { ...found, replayed, overdue, directory: record.paths.root }, seconds };
+  return {
+    facts: { ...found, replayed, overdue, ...program, directory: record.paths.root },
+    seconds,
+  };
 }
 
 function toJobResult(
