@@ -9,6 +9,7 @@ import {
   type ReadContext,
   toUnwrittenText,
 } from './read-results.ts';
+import { isJson } from './values.ts';
 
 type Step = readonly Json[];
 
@@ -45,13 +46,18 @@ export function interpretTransactionResult(
     const [kind = null, key = null, sent = null] = step;
     const actual: readonly unknown[] = Array.isArray(returned[i]) ? returned[i] : [];
     const isRead = isReadStep(step);
-    const fixed = isRead || kind === 'delete' ? [kind, key] : [kind, key, sent];
+    const isMultiKey = isMultiKeyTransaction(invocation);
+    const fixed = isMultiKey && !isRead ? [kind, key, sent] : [kind, key];
     if (!isDeepStrictEqual(actual.slice(0, fixed.length), fixed))
       throw bad(`changes micro-operation ${i + 1}; only reads may be filled in`);
     if (!isRead) return step;
-    return isMultiKeyTransaction(invocation)
-      ? [kind, key, interpretReadStep(i + 1, actual[2], context, bad)]
-      : [kind, key, interpretReadResult('txn', actual[2], context, bad)];
+    if (isMultiKey) return [kind, key, interpretReadStep(i + 1, actual[2], context, bad)];
+    const read = actual.length < 3 ? null : actual[2];
+    // The steps of a workload file may read data of any type that existed before the run.
+    if (!isJson(read) || read === '')
+      return [kind, key, interpretReadResult('txn', read, context, bad)];
+    written.recordReturnedValue('txn', read);
+    return [kind, key, read];
   });
   for (const [, , value = null] of steps) written.recordReturnedValue(form, value);
   return steps;
