@@ -20,6 +20,9 @@ const allowsLag = ({ conduct }: Setup): boolean =>
 const hasFlawedWrites = ({ conduct }: Setup): boolean =>
   conduct.freedoms.some((one) => one.endsWith('-writes'));
 
+const overwritesValues = ({ workload }: Setup): boolean =>
+  /register|kv|rw-transactions/.test(workload.model);
+
 /** The only exceptions to the oracle. `docs/reference/blind-spots.md` is generated from them. */
 export const BLIND_SPOTS: readonly BlindSpot[] = [
   {
@@ -110,18 +113,17 @@ export const BLIND_SPOTS: readonly BlindSpot[] = [
     covers: (setup) =>
       hasBug(setup, 'lost-writes', 'torn-transactions') &&
       allowsLag(setup) &&
-      /register|kv|rw-transactions/.test(setup.workload.model),
+      overwritesValues(setup),
   },
   {
     bug: 'A write is lost.',
-    runs: 'Workloads with deletes, or registers of a slow store, if `failed-write-visible` is declared.',
-    explanation: 'A failed or concurrent write may have replaced the value.',
+    runs: 'Overwrites on a slow store, and deletes if `failed-write-visible` is declared.',
+    explanation: 'A concurrent write or a failed delete may have replaced the value.',
     covers: (setup) =>
       hasBug(setup, 'lost-writes') &&
-      (setup.workload.functions.includes('delete') ||
-        (setup.workload.model.endsWith('register') &&
-          setup.conduct.latencyNs >= SLOW_LATENCY_NS)) &&
-      setup.conduct.freedoms.includes('failed-writes'),
+      ((overwritesValues(setup) && setup.conduct.latencyNs >= SLOW_LATENCY_NS) ||
+        (setup.workload.functions.includes('delete') &&
+          setup.conduct.freedoms.includes('failed-writes'))),
   },
   {
     bug: 'A request that failed takes effect.',
