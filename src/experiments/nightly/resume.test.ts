@@ -177,18 +177,18 @@ test.each([
   'a night reports an interruption before a slow run has stopped with %j',
   async (facts, exits) => {
     using project = new ScratchProject();
-    const [controller, told] = [new AbortController(), Promise.withResolvers<void>()];
+    const [controller, reported] = [new AbortController(), Promise.withResolvers<void>()];
     const sent: number[] = [];
     const { result } = await startOrResumeNightly(
       {
         ...planPlainNight(project.root),
         async sendDigest({ exit }) {
           sent.push(exit);
-          told.resolve();
+          reported.resolve();
         },
         async runJob() {
           controller.abort();
-          await told.promise;
+          await reported.promise;
           const hasSummary = () => globSync('nights/*/summary.md', { cwd: project.root }).length;
           await expect.poll(hasSummary, { timeout: 50_000 }).toBe(1);
           return { facts, seconds: 10 };
