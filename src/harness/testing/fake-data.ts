@@ -212,12 +212,16 @@ class DataCopy {
     const result = this.#objects.execute(session.model, invocation, draft);
     const { value } = result;
     return toCompletion(
-      this.#mayCorrupt(value) ? { value: this.#corrupt(request, value) } : result,
+      this.#mayCorrupt(invocation, value) ? { value: this.#corrupt(request, value) } : result,
     );
   }
 
-  #mayCorrupt(value: Json): boolean {
-    return value !== null && ++this.#valuesRead > CORRECT_VALUES_MIN;
+  #mayCorrupt({ f }: Invocation, value: Json): boolean {
+    const reads = f === 'txn' ? microOpsOf(value).filter(([kind]) => kind.startsWith('r')) : [];
+    const isEmpty =
+      reads.length > 0 && reads.every(([, , read]) => [read ?? []].flat().length === 0);
+    if (value !== null && !isEmpty) this.#valuesRead++;
+    return value !== null && this.#valuesRead > CORRECT_VALUES_MIN;
   }
 
   /** Returns the last commit that a read sees. */
@@ -297,7 +301,7 @@ class DataCopy {
     for (const key of changes.keys()) own.set(key, cells.position);
     if (isWrite && shows('repeated-writes')) this.#objects.perform(session.model, invocation);
     const returnsData = completion.type === 'ok' && UPDATES_WITH_RESULTS.has(invocation.f);
-    if (returnsData && shows('mistyped-values') && this.#mayCorrupt(completion.value))
+    if (returnsData && shows('mistyped-values') && this.#mayCorrupt(invocation, completion.value))
       return { ...completion, value: GARBAGE };
     return shows('failed-writes') ? { type: 'fail', error: 'refused' } : completion;
   }
