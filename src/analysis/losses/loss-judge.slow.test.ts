@@ -149,6 +149,17 @@ test.each([
   expect((await assess(model, text)).result).toBe('rejected');
 });
 
+test.each([
+  ['register', '1 write 1; 14.5 read; 15 write 2; 41 read null 2', 'rejected'],
+  ['register', '1 write 1; 3 write 2; 14.5 read null 1; 15 write 3; 41 read null 3', 'rejected'],
+  ['register', '1 write 1; 11.5 write 2; 14.5 read null 1; 15 write 3; 41 read null 3', 'excused'],
+  ['kv', '1 put "a"; 14.5 get null ""; 15 put "b"; 41 get null "b"', 'rejected'],
+  ['kv', '1 put "a"; 11.5 delete; 11.7 get null ""; 41 get null "a"', 'excused'],
+  ['register', '1 write 1; 3 write 2; 11.5 write 1; 11.7 read null 1; 41 read null 2', 'excused'],
+])('a read inside the window may miss only its writes: %s %s', async (model, text, result) => {
+  expect((await assess(model, text)).result).toBe(result);
+});
+
 test('a declared duplicate is limited to the window of its own declaration', async () => {
   const weaknesses = [{ ...LOSS, allows: ['lost-write', 'duplicate'] }, UNBOUNDED] as const;
   const judge = async (model: string, text: string) =>

@@ -21,7 +21,7 @@ import {
   type RecheckRequest,
   type RecheckResult,
 } from './recheck.ts';
-import { type WeakenedKey, weakenKey } from './weakened-key.ts';
+import { addReadsBehindDurableWrites, type WeakenedKey, weakenKey } from './weakened-key.ts';
 import { isNamespaceModel, weakenNamespace } from './weakened-namespace.ts';
 import { mayLag } from './weakened-steps.ts';
 import { type AllowedFlaws, hasFlawedWrites, mayHaveTakenEffect } from './weakening.ts';
@@ -38,7 +38,9 @@ export async function recheckKeys(
   const [{ model, history }, { allowed }] = [modelled, request];
   const open = new Set(
     listWeakenedKeys(modelled, request).map((key) =>
-      isNamespaceModel(model) ? weakenNamespace(key, allowed) : key,
+      isNamespaceModel(model)
+        ? weakenNamespace(key, allowed)
+        : addReadsBehindDurableWrites(key, model, request.weakening, allowed),
     ),
   );
   const refuted: (readonly Operation[])[] = [];

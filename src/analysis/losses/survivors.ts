@@ -1,7 +1,9 @@
 import type { Operation } from '../../../checker/index.ts';
 import { asArrayOrEmpty, canonicalJson } from '../../../checker/internal.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
-import type { ReadWriteValueExtractor } from '../anomalies/provenance.ts';
+import { type ReadWriteValueExtractor, REGISTER_EXTRACTOR } from '../anomalies/provenance.ts';
+import { isRead } from '../anomalies/relaxation.ts';
+import { PrefixMaximumIndex } from '../anomalies/running-maximum.ts';
 import { cutHistory, findWindow, type Weakening, weakenOutcomes } from './weakening.ts';
 
 /**
@@ -43,6 +45,36 @@ export function weakenExceptSurvivors(
   return weakenOutcomes(recorded, weakening)
     .filter(({ id }) => !lagging.has(id))
     .map((one) => survivors.get(one.id) ?? one);
+}
+
+/**
+ * Returns the reads of a register, inside the windows, that miss a write from outside them. No allowed
+ * loss explains such a read, and the next write would remove the only other evidence.
+ */
+export function findReadsBehindDurableWrites(
+  recorded: readonly Operation[],
+  weakening: Weakening,
+): readonly Operation[] {
+  const changes = recorded.filter((one) => one.applied && !isRead(one));
+  const { writers, firstWrites } = indexWriters(changes, REGISTER_EXTRACTOR);
+  const removals = changes.filter(
+    (one) =>
+      one.f === 'delete' || REGISTER_EXTRACTOR.writes(one).some((v) => v === null || v === ''),
+  );
+  const newestDurable = new PrefixMaximumIndex(
+    changes.filter((one) => !findWindow(one, weakening)),
+    (one) => one.return,
+    (one) => one.invoke,
+  );
+  return recorded.filter((read) => {
+    if (!isRead(read) || !findWindow(read, weakening)) return false;
+    const durable = newestDurable.highestBefore(read.invoke);
+    if (durable === undefined || read.invokeTime < weakening.lagEndNs) return false;
+    const values = REGISTER_EXTRACTOR.observes(read, firstWrites);
+    const sources =
+      values.length > 0 ? values.flatMap((v) => writers.get(canonicalJson(v)) ?? []) : removals;
+    return sources.every((one) => one.return < durable.invoke || one.invoke > read.return);
+  });
 }
 
 function removesCell({ input }: Operation): boolean {

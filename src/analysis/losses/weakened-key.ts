@@ -9,8 +9,15 @@ import {
 } from '../anomalies/provenance.ts';
 import { isRead } from '../anomalies/relaxation.ts';
 import { weakenFailedDequeues } from './failed-dequeues.ts';
-import { weakenExceptSurvivors } from './survivors.ts';
-import { cutHistory, findWindow, type Weakening, weakenOutcomes } from './weakening.ts';
+import { findReadsBehindDurableWrites, weakenExceptSurvivors } from './survivors.ts';
+import {
+  type AllowedFlaws,
+  cutHistory,
+  findWindow,
+  hasFlawedWrites,
+  type Weakening,
+  weakenOutcomes,
+} from './weakening.ts';
 
 export interface WeakenedKey {
   /** The operations before the cut, with their recorded outcomes. */
@@ -72,6 +79,19 @@ export function weakenKey(
   const failed = allFailed.filter(({ invokeTime }) => invokeTime < weakening.cutNs);
   const key = { recorded, operations, failed, deadlinesNs };
   return model.structure === 'queue' ? addFailedDequeues(removeSpareDequeues(key), weakening) : key;
+}
+
+/** A write that is repeated or applied despite a failure, and then lost, could explain these reads. */
+export function addReadsBehindDurableWrites(
+  key: WeakenedKey,
+  model: Model,
+  weakening: Weakening,
+  allowed: AllowedFlaws,
+): WeakenedKey {
+  if (findValueExtractor(model) !== REGISTER_EXTRACTOR || hasFlawedWrites(allowed)) return key;
+  const reads = findReadsBehindDurableWrites(key.recorded, weakening);
+  const operations = [...key.operations, ...reads].toSorted((a, b) => a.invoke - b.invoke);
+  return { ...key, operations };
 }
 
 /**

@@ -111,7 +111,7 @@ export const BLIND_SPOTS: readonly BlindSpot[] = [
     explanation:
       'Every read that missed the write may have been stale. Run `set` or `list-append` too.',
     covers: (setup) =>
-      hasBug(setup, 'lost-writes', 'torn-transactions') &&
+      hasBug(setup, 'lost-writes', 'torn-transactions', 'erases-everything') &&
       allowsLag(setup) &&
       overwritesValues(setup),
   },
