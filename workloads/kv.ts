@@ -39,6 +39,8 @@ const APPEND_KEY_SHARE_SETTING: WorkloadSetting = {
 
 /** The number of recently seen values that are remembered for CAS. */
 const CAS_CANDIDATES_MAX = 4;
+/** Every so many CAS on a key expect it to be absent, which they would otherwise do only by luck. */
+const CREATION_PERIOD = 6;
 
 const getInvocation = (key: string): Invocation => ({ f: 'get', key, value: null });
 
@@ -90,13 +92,16 @@ function keyOperationSource(
   const seen: Json[] = [null];
   /** The value after the last response. Two CAS race only if they expect the current value. */
   let current: Json = null;
+  let comparisons = 0;
+  const drawExpected = (): Json =>
+    ++comparisons % CREATION_PERIOD === 0 ? null : (seen.at(-1) ?? null);
   const draws: Readonly<Record<keyof typeof APPEND_KEY_WRITE_MIX, WeightedOperation[1]>> = {
     put: () => ({ f: 'put', key, value: text('p') }),
     append: () => ({ f: 'append', key, value: text('a') }),
     cas: (pair) => ({
       f: 'cas',
       key,
-      value: [pair?.isRace === true ? current : (seen.at(-1) ?? null), text('c')],
+      value: [pair?.isRace === true ? current : drawExpected(), text('c')],
     }),
     delete: () => ({ f: 'delete', key, value: null }),
   };
