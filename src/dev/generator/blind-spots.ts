@@ -1,3 +1,4 @@
+import { SECOND } from '../../lib/duration.ts';
 import { type Observation, VISIBLE_DIFFERENCES_MIN } from './observation.ts';
 import { type Setup, SLOW_LATENCY_NS } from './setups.ts';
 
@@ -22,6 +23,9 @@ const hasFlawedWrites = ({ conduct }: Setup): boolean =>
 
 const overwritesValues = ({ workload }: Setup): boolean =>
   /register|kv|rw-transactions/.test(workload.model);
+
+const findPauseNs = ({ workload, options }: Setup): number =>
+  ((workload.burstSize ?? 0) * SECOND) / Number.parseFloat(options.rate ?? 'Infinity');
 
 /** The only exceptions to the oracle. `docs/reference/blind-spots.md` is generated from them. */
 export const BLIND_SPOTS: readonly BlindSpot[] = [
@@ -74,7 +78,8 @@ export const BLIND_SPOTS: readonly BlindSpot[] = [
         setup.options.nemesis !== undefined ||
         hasFlawedWrites(setup)) &&
       (hasBug(setup, 'lost-writes', 'failed-writes', 'repeated-writes', 'racy-updates') ||
-        (hasBug(setup, 'erases-everything') && hasFlawedWrites(setup))),
+        (hasBug(setup, 'erases-everything') &&
+          (hasFlawedWrites(setup) || setup.workload.hasDecrements === true))),
   },
   {
     bug: 'A restart loses the leases, or a failed request takes a lock.',
@@ -94,6 +99,13 @@ export const BLIND_SPOTS: readonly BlindSpot[] = [
       hasBug(setup, 'erases-everything') &&
       setup.conduct.windowNs > 0 &&
       ['eventual-counter', 'kafka'].includes(setup.workload.check ?? ''),
+  },
+  {
+    bug: 'Reads lag briefly.',
+    runs: 'Workloads that send bursts, at a low rate.',
+    explanation: 'A read misses only the writes of its own burst, which it overlaps.',
+    covers: (setup) =>
+      hasBug(setup, 'stale-reads') && findPauseNs(setup) >= setup.conduct.lagNs / 2,
   },
   {
     bug: 'A read returns an empty result.',

@@ -26,6 +26,8 @@ const FAILURE_EXITS: ReadonlySet<ExitCode> = new Set([
 const NO_DURABILITY_ADMISSION = 'tested no durability';
 /** A few hundred operations may draw a rare function less often than its sanity check requires. */
 const RARE_FUNCTION_PATTERN = /expected at least \d+ successful \w+ operations, saw [1-9]/;
+/** A probe whose last write is lost cannot measure when that write becomes visible. */
+const NEVER_VISIBLE_PATTERN = /failed sanity checks: caught-up \(/;
 
 export function isWrong(judgement: Judgement): boolean {
   return WRONG_RESULTS.some((one) => one === judgement);
@@ -41,8 +43,10 @@ export function judge(setup: Setup, observation: Observation): Judgement {
   if (exit === undefined) return 'refused';
   const isUndisturbed =
     bug === undefined && setup.command === 'run' && setup.options.nemesis === undefined;
-  if (isUndisturbed && exit === EXIT.provedNothing && !RARE_FUNCTION_PATTERN.test(text))
-    return 'no-decision';
+  const isBadLuck =
+    RARE_FUNCTION_PATTERN.test(text) ||
+    (setup.conduct.freedoms.includes('lost-writes') && NEVER_VISIBLE_PATTERN.test(text));
+  if (isUndisturbed && exit === EXIT.provedNothing && !isBadLuck) return 'no-decision';
   if (INCONCLUSIVE_EXITS.has(exit)) return bug === undefined ? 'undecided' : 'right';
   if (FAILURE_EXITS.has(exit))
     return bug !== undefined && differences > 0 ? 'right' : 'false-alarm';
