@@ -31,10 +31,12 @@ const findPauseNs = ({ workload, options }: Setup): number =>
 export const BLIND_SPOTS: readonly BlindSpot[] = [
   {
     bug: 'A compare-and-set that expects an absent key overwrites an existing one.',
-    runs: 'The workloads with `cas`, except `kv`.',
+    runs: 'The workloads with `cas`, except `kv` without declared flaws of writes.',
     explanation:
-      'These workloads never expect an absent key that another client has created, so every answer is correct.',
-    covers: (setup) => hasBug(setup, 'create-overwrites') && setup.workload.name !== 'kv',
+      'These workloads never expect an absent key that another client has created. In `kv`, a failed delete or a lost write may explain the absence.',
+    covers: (setup) =>
+      hasBug(setup, 'create-overwrites') &&
+      (setup.workload.name !== 'kv' || hasFlawedWrites(setup)),
   },
   {
     bug: 'Any bug that shows only after a crash, or in reads that may lag.',
