@@ -41,6 +41,8 @@ export interface NightScript {
   readonly build?: string;
   /** The findings of the hunt, whose replays have failed in 5 of 10 runs. */
   readonly found?: readonly ScriptedFinding[];
+  /** The finding of the plain combination. Its run is not kept, so it gets no replay. */
+  readonly foundInRun?: ScriptedFinding;
   /** Whether a replay shows its finding. By default, it passes. */
   readonly recurs?: (finding: string) => boolean;
   /** The finding that every replay shows instead of its own. */
@@ -88,7 +90,7 @@ export function runScriptedNight(
 
 function runJob(
   { slice, replay, seed }: NightlyRunJob,
-  { found = [], recurs, replaysShow }: NightScript,
+  { found = [], foundInRun, recurs, replaysShow }: NightScript,
   resultsDir: string,
 ): JobResult {
   if (replay !== undefined) {
@@ -102,7 +104,8 @@ function runJob(
       : ({ exit: 0, replayed: 'passed' } as const);
     return { facts, seconds: RUN_SECONDS };
   }
-  if (slice === undefined) return { facts: { exit: 0 }, seconds: RUN_SECONDS };
+  if (slice === undefined)
+    return { facts: { exit: foundInRun ? 1 : 0, ...foundInRun }, seconds: RUN_SECONDS };
   for (const [i, { shrinksTo, ...one }] of found.entries()) {
     const facts = { ...one, exit: 1, directory: path.join(resultsDir, `${seed}-${i}`) };
     const isKnown = slice.isKnown({ ...one, cause: inferCause(one) });

@@ -23,7 +23,7 @@ export function describeSearch(
   const id = shortenCommit(last.commit);
   switch (outcome) {
     case 'found':
-      return `${suspects[0]} is the first bad commit\n  ${indent(commits)}`;
+      return `${suspects[0]} is the first bad commit\n  ${indent(commits)}\nIf the finding was much rarer before, this commit may only have made it frequent.`;
     case 'ambiguous':
       return `The first bad commit is one of these ${suspects.length}, because the older ones cannot be tested:\n  ${indent(commits)}`;
     case 'not-reproduced':

@@ -57,8 +57,8 @@ export class CodeHistory {
       return walkAncestors(this.#parents, id).some((one) => one === ancestor);
     const [own, other] = [this.#commits.get(id), this.#commits.get(ancestor)];
     if (own === undefined || other === undefined) return false;
-    const areNamed = own.branches.size > 0 && other.branches.size > 0;
-    if (areNamed && own.branches.isDisjointFrom(other.branches)) return false;
+    // Older logs name no branch, and neither does a CI system that always detaches HEAD.
+    if (other.branches.size > 0 && own.branches.isDisjointFrom(other.branches)) return false;
     // The commits of a rebase share their date, and older logs have no dates.
     return ((own.committedS ?? NaN) - (other.committedS ?? NaN) || own.order - other.order) > 0;
   }

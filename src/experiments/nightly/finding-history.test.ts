@@ -130,6 +130,33 @@ test('a fixed finding is replayed briefly, and is bisected from its fix when it 
   expect((await night('f')).states).toEqual(['fixed']);
 });
 
+test('a finding that a search shows on code where its replay passes gets a new replay', async () => {
+  const night = makeNights();
+  const [first] = (await night('a', { found: [LOST] })).findings;
+  const partial = await night('b', { budgetS: 100, found: [LOST] });
+  expect([partial.replays, partial.findings]).toMatchObject([
+    3,
+    [{ id: first?.id, state: 'recurring', again: { runs: 10, failed: 5 } }],
+  ]);
+});
+
+test('a replay confirms no fix of a later failure in another combination', async () => {
+  const night = makeNights();
+  await night('a', { found: [LOST] });
+  expect((await night('b', { budgetS: 200, foundInRun: LOST })).states).toEqual(['recurring']);
+  const { states, texts } = await night('c', { budgetS: 3_000 });
+  expect(states).toEqual(['unconfirmed']);
+  expect(texts[0]).toContain('its replay passes, but did not show its last failure');
+});
+
+test('in a shallow clone, a commit without a branch does not continue a named one', async () => {
+  const [commit, night] = [makeRepository(true), makeNights()];
+  await night(commit('main'), { found: [LOST] });
+  expect((await night({ ...commit('other'), branch: undefined })).states).toEqual([
+    'open on other',
+  ]);
+});
+
 test('the replay of a fixed finding never takes the place of the only search', async () => {
   const project = createProject();
   const night = makeNights(project);

@@ -52,7 +52,12 @@ export class FindingMemory {
   /** Whether a failure that is not yet logged belongs to a finding with a usable replay. */
   isKnown(failure: FindingIdentity, scope: string): boolean {
     const tracked = findTracked(this.tracked, { ...failure, scope }, { night: this.#options.name });
-    return this.#findUsableReplay(tracked) !== undefined;
+    const replay = this.#findUsableReplay(tracked);
+    // Tonight's other jobs may get no time to shrink their failure.
+    const isUntried =
+      replay?.night === this.#options.name && replay.content.reproduction?.runs === 0;
+    // A failure that follows passes on changed code will outdate the replay.
+    return replay !== undefined && !isUntried && tracked?.life.passes === 0;
   }
 
   /** Returns the replay of a logged failure's finding, if that replay still applies and still fails. */

@@ -82,6 +82,7 @@ interface StateContext {
 
 const WHY_UNCONFIRMED = {
   'never-reproduced': 'its replay has never failed',
+  'outlived-replay': 'its replay passes, but did not show its last failure',
   'other-branch': 'it has failed only on another branch',
   'changed-terms':
     "the suite's options, the target's promise, the workload file or the audit has changed",

@@ -11,7 +11,13 @@ import type { LoggedReplay, LoggedRun } from './log-line.ts';
 const UNMEASURED_PASSES_MAX = 30;
 
 /** Why a finding is no longer open. */
-export type Closure = 'fixed' | 'never-reproduced' | 'other-branch' | 'changed-terms' | 'lapsed';
+export type Closure =
+  | 'fixed'
+  | 'never-reproduced'
+  | 'outlived-replay'
+  | 'other-branch'
+  | 'changed-terms'
+  | 'lapsed';
 
 export interface Lineage {
   readonly history: CodeHistory;
@@ -48,6 +54,10 @@ export class FindingStatus {
   #foreignPasses = 0;
   #spentReplays = 0;
   #isReplaySpent = false;
+  /** The last failure of the replay, or the one that it derives from. */
+  #reproduced: LoggedRun | undefined;
+  /** Whether the bug has shown on later code in a way that the replay may miss, as after a partial fix. */
+  #hasOutlivedReplay = false;
 
   constructor(first: LoggedRun, lineage: Lineage) {
     this.onset = first;
@@ -67,6 +77,7 @@ export class FindingStatus {
   /** Whether the replay has passed so often that a failure of the search needs a new one. */
   get isReplayOutdated(): boolean {
     if (this.#quietPasses === 0) return false;
+    if (this.#hasOutlivedReplay) return true;
     const measured = this.replay?.content.reproduction;
     return (
       this.#quietPasses >= ((measured && countPassesToConfirm(measured)) ?? UNMEASURED_PASSES_MAX)
@@ -99,13 +110,21 @@ export class FindingStatus {
     this.#count(failed, failed);
     this.#unseenPasses = 0;
     this.lastPass = undefined;
-    if (failed > 0) this.#quietPasses = 0;
+    if (failed > 0) this.#noteReproduction(run);
+    else this.#hasOutlivedReplay ||= this.#outlivesReplay(run);
     if (this.closed?.why !== 'changed-terms') this.closed = undefined;
     return true;
   }
 
-  /** @param isCurrent - the result of `recordFailure` for the failure that the replay derives from */
-  adoptReplay(replay: NonNullable<FindingStatus['replay']>, isCurrent: boolean): void {
+  /**
+   * @param origin - the failure that the replay derives from
+   * @param isCurrent - the result of `recordFailure` for that failure
+   */
+  adoptReplay(
+    replay: NonNullable<FindingStatus['replay']>,
+    origin: LoggedRun | undefined,
+    isCurrent: boolean,
+  ): void {
     if (this.closed?.why === 'fixed' || (!isCurrent && this.replay !== undefined)) return;
     const counts = replay.content.reproduction ?? { runs: 0, failed: 0 };
     // Several shards may have found it.
@@ -114,7 +133,8 @@ export class FindingStatus {
     this.#spentReplays += Number(this.#isReplaySpent);
     this.#isReplaySpent = false;
     this.#streak = [];
-    this.#quietPasses = this.#unseenPasses = 0;
+    this.#unseenPasses = 0;
+    this.#noteReproduction(origin ?? this.#failing[0]);
     this.replay = replay;
     this.counts = counts;
     this.closed = undefined;
@@ -159,8 +179,22 @@ export class FindingStatus {
         this.closed = { why: 'never-reproduced', run };
     } else if (code === 'changed') {
       this.#isReplaySpent = true;
-      if (this.passes >= needed) this.closed = { why: 'fixed', run };
+      if (this.passes >= needed)
+        this.closed = { why: this.#hasOutlivedReplay ? 'outlived-replay' : 'fixed', run };
     }
+  }
+
+  #noteReproduction(run: LoggedRun | undefined): void {
+    this.#reproduced = run;
+    this.#quietPasses = 0;
+    this.#hasOutlivedReplay = false;
+  }
+
+  #outlivesReplay(failure: LoggedRun): boolean {
+    const reproduced = this.#reproduced;
+    if (reproduced === undefined || this.#lineage.history.compare(failure, reproduced) === 'same')
+      return false;
+    return this.#quietPasses > 0 || failure.cell !== reproduced.cell;
   }
 
   #compareWithFailing(run: LoggedRun): CodeRelation {

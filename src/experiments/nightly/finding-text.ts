@@ -31,7 +31,7 @@ export function describeLife({
   if (reopened)
     return `Reopened on ${formatNight(since)}. It was first seen on ${formatNight(reopened.firstSeen)}, and confirmed as fixed on ${formatNight(reopened.fixed)}.`;
   const first = `${state === 'new' ? 'New on' : 'First seen on'} ${formatNight(since)}.`;
-  if (!lastWithout) return `${first} No earlier nightly run has tested this store.`;
+  if (!lastWithout) return `${first} No earlier search of this store has passed.`;
   const isSame = since.commit !== undefined && since.commit.id === lastWithout.commit?.id;
   return `${first} The last nightly run without it was on ${formatNight(lastWithout)}${isSame ? ', with the same commit' : ''}.`;
 }

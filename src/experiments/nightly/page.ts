@@ -111,7 +111,11 @@ function buildNightlyPage(
       { id: 'findings', title: 'New findings', content: buildFindings(false) },
       { id: 'recurring', title: 'Recurring findings', content: buildFindings(true) },
       { id: 'fixed', title: 'Fixed findings', content: [listAbsent(true)] },
-      { id: 'open', title: 'Earlier findings that did not recur', content: [listAbsent(false)] },
+      {
+        id: 'open',
+        title: 'Earlier findings that are absent or excused',
+        content: [listAbsent(false)],
+      },
       {
         id: 'not-run',
         title: 'Could not test',

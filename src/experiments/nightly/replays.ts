@@ -54,8 +54,16 @@ export function isOfShard({ finding }: TrackedFinding, cell: Combination, shard:
   return cell.hunt === undefined || number % shard.count === shard.index - 1;
 }
 
+/** A replay excuses what the other runs of its combination excuse today. */
+function withCurrentExcuses<Options>(
+  options: Options,
+  { options: { expect, allowDocumented } }: Combination,
+): Options {
+  return { ...options, expect, ...(allowDocumented === true && { allowDocumented }) };
+}
+
 /**
- * Writes the replay file of a finding, with its current rate and the current `expect` of the suite.
+ * Writes the replay file of a finding, with its current rate and the current excuses of the suite.
  *
  * @throws UserError (`infrastructure`, GONG-E041)
  */
@@ -66,7 +74,7 @@ export async function writeTrackedReplay(
 ): Promise<string> {
   const { replay, counts, passesToConfirm } = life;
   const file = path.join(folder, `replay-${id.slice(0, 8)}.json`);
-  const options = { ...replay?.content.options, expect: cell.options.expect };
+  const options = withCurrentExcuses(replay?.content.options, cell);
   const reproduction = { ...counts, passesToConfirm };
   await writeJson(file, {
     ...replay?.content,
@@ -190,7 +198,7 @@ export async function chooseReplay(
     cell,
     seed: options.seed ?? '',
     purpose: 'replay',
-    options: { ...options, expect: cell.options.expect } as NightlyRunJob['options'],
+    options: withCurrentExcuses(options, cell),
     why: `replaying ${one.life.closed === undefined ? '' : 'the fixed finding '}${one.finding}`,
     marks: markReplayRun(one),
     replay: { file: await writeTrackedReplay(one, cell, now.folder), finding, content },

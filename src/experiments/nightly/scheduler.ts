@@ -150,6 +150,10 @@ export class NightlyScheduler {
 
   async #logReplay(finding: FailedRunGroup): Promise<void> {
     for (const first of finding.runs.slice(0, 1)) this.#shrunk.add(identifyFailure(first));
+    await this.#logBestReplay(finding);
+  }
+
+  async #logBestReplay(finding: Pick<FailedRunGroup, 'runs'>): Promise<void> {
     const { cell, run, ...content } = (await this.#repeats.describeReplay(finding)) ?? {};
     if (cell && run) this.#memory.logReplay(cell, run, content as ReplayContent);
   }
@@ -425,6 +429,10 @@ export class NightlyScheduler {
     const abandoned = isAbandoned ? { abandoned: cell.target } : {};
     const run = this.#logRun(job, { ...facts, ...abandoned }, seconds);
     if (job.replay !== undefined) this.#memory.inheritReplay(cell, run, job.replay.content);
+    // A killed nightly run would otherwise leave the finding without a replay.
+    const isFinding = run.purpose === 'search' && run.finding !== undefined && !run.seeds;
+    if (isFinding && this.#memory.findReplay(run) === undefined)
+      await this.#logBestReplay({ runs: [run] });
     const found = finding === undefined ? '' : `: ${finding}`;
     // The findings of a hunt have lines of their own, so its exit code would mislead.
     const ending =

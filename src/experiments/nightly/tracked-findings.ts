@@ -111,7 +111,8 @@ class Tracker {
     if (line.type === 'replay') {
       const { isCurrent = true, cause } = this.#origins.get(line.origin) ?? {};
       const tracked = this.#findOwner(line);
-      tracked?.life.adoptReplay({ ...line, cause: cause ?? tracked.cause }, isCurrent);
+      const origin = tracked?.failures.get(line.origin ?? '');
+      tracked?.life.adoptReplay({ ...line, cause: cause ?? tracked.cause }, origin, isCurrent);
       return;
     }
     if (line.purpose === 'replay' && line.replayed !== 'recurred') {
