@@ -7,7 +7,7 @@ import {
 } from '../analysis/anomalies/committed-writes.ts';
 import { KeySample } from './key-sample.ts';
 import type { FinishedOperation } from './recorder.ts';
-import { toCheckerOperation, type WriteLog } from './write-log.ts';
+import { toCheckerOperation, toFinalRead, type WriteLog } from './write-log.ts';
 
 /** Keys outside a key group never retire, so the log keeps the newest ones and a sample of the others. */
 const RECENT_KEYS_MAX = 4096;
@@ -63,7 +63,7 @@ export class MissedCommitDetector implements WriteLog {
   }
 
   allReadsMissWrite(key: string, reads: readonly FinishedOperation[]): Promise<boolean> {
-    const missed = this.#writes.findMissedByAll(key, reads.map(toCheckerOperation));
+    const missed = this.#writes.findMissedByAll(key, reads.map(toFinalRead));
     return Promise.resolve(missed !== undefined);
   }
 }

@@ -51,3 +51,11 @@ test.each([
     expect(measureEvents(MODEL, events, 20).missingWrites).toHaveLength(isLost ? 1 : 0);
   },
 );
+
+test('a final read misses a write that completed at the time of its invocation', async () => {
+  const detector = new MissedWriteDetector(defined(MODELS.get(MODEL), 'the model is unknown'));
+  for (const one of [call('write', 'old', 0), call('write', 'new', 4, 20)])
+    detector.trackReadOrWrite(one);
+  const reads = [call('read', 'old', 20)];
+  expect(await detector.allReadsMissWrite('k', reads, UNBOUNDED_SEARCH_LIMITS)).toBe(true);
+});

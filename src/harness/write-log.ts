@@ -92,7 +92,7 @@ export class MissedWriteDetector implements WriteLog {
     const log = this.#mutations.get(key) ?? [];
     const observed = this.#observedValuesOf(key);
     const mutations = observed.confirmWrites(log.map(toCheckerOperation));
-    const operations = reads.map(toCheckerOperation);
+    const operations = reads.map(toFinalRead);
     if (!this.#modelCanParseAll([...mutations, ...operations])) return Promise.resolve(false);
     const missesWrite = (read: Operation): boolean =>
       findWritesMissedByRead(read, mutations, this.#model).length > 0;
@@ -130,6 +130,12 @@ function dropOverwrittenWrites(log: readonly FinishedOperation[]): FinishedOpera
     ({ completion, invokedNs, completedNs }) =>
       (completion.type === 'ok' ? completedNs : invokedNs) >= newestNs,
   );
+}
+
+/** A final read follows every write, even one that completed in the same tick of the clock. */
+export function toFinalRead(read: FinishedOperation): Operation {
+  const { invokedNs, completedNs } = read;
+  return toCheckerOperation({ ...read, invokedNs: invokedNs + 1, completedNs: completedNs + 1 });
 }
 
 /** Converts an operation for the checker, using timestamps as positions in the history. */
