@@ -22,6 +22,15 @@ const call = (f: string, value: Json, invokedNs: number, completedNs = invokedNs
     completedNs,
   }) satisfies FinishedOperation;
 
+const toEvents = (operations: readonly FinishedOperation[]) =>
+  operations
+    .flatMap(({ process, invocation, completion, invokedNs, completedNs }) => [
+      { process, ...invocation, type: 'invoke' as const, time: invokedNs },
+      { process, ...invocation, ...completion, time: completedNs },
+    ])
+    .toSorted((a, b) => a.time - b.time)
+    .map((event, index) => ({ ...event, index }));
+
 test.each([
   ['a compare-and-set', true, [call('cas', ['old', 'new'], 4)]],
   ['a read', true, [call('read', 'old', 2), call('write', 'new', 4)]],
@@ -36,13 +45,7 @@ test.each([
     for (const operation of load) detector.trackReadOrWrite(operation);
     expect(await detector.allReadsMissWrite('k', finalReads, UNBOUNDED_SEARCH_LIMITS)).toBe(isLost);
 
-    const events = [...load, ...finalReads]
-      .flatMap(({ process, invocation, completion, invokedNs, completedNs }) => [
-        { process, ...invocation, type: 'invoke' as const, time: invokedNs },
-        { process, ...invocation, ...completion, time: completedNs },
-      ])
-      .toSorted((a, b) => a.time - b.time)
-      .map((event, index) => ({ ...event, index }));
+    const events = toEvents([...load, ...finalReads]);
     const violations = await classifyEvents(MODEL, events, {
       finalReadsNs: 20,
       hasWeakReads: true,
@@ -58,4 +61,28 @@ test('a final read misses a write that completed at the time of its invocation',
     detector.trackReadOrWrite(one);
   const reads = [call('read', 'old', 20)];
   expect(await detector.allReadsMissWrite('k', reads, UNBOUNDED_SEARCH_LIMITS)).toBe(true);
+});
+
+test.each([
+  ['follows the write that it found', 2, 'lost-update'],
+  ['may precede the write that it found', 0, undefined],
+])('final reads of a compare-and-set that overlaps a write which %s', async (_, startNs, kind) => {
+  const load = [
+    call('write', 'a', 0),
+    { ...call('write', 'b', startNs, 6), process: 99 },
+    call('cas', ['a', 'c'], 4, 7),
+    call('read', null, 10),
+  ];
+  const finalReads = [20, 22, 24, 26, 28].map((ns) => call('read', 'c', ns));
+  const detector = new MissedWriteDetector(defined(MODELS.get(MODEL), 'the model is unknown'));
+  for (const operation of load) detector.trackReadOrWrite(operation);
+  const isRepeated = await detector.allReadsMissWrite('k', finalReads, UNBOUNDED_SEARCH_LIMITS);
+  const violations = await classifyEvents(MODEL, toEvents([...load, ...finalReads]), {
+    finalReadsNs: 20,
+    hasWeakReads: true,
+  });
+  expect([isRepeated, violations.find((one) => !one.kind.startsWith('stale'))?.kind]).toEqual([
+    kind !== undefined,
+    kind,
+  ]);
 });

@@ -1,7 +1,10 @@
 import type { Model, Operation } from '../../checker/index.ts';
 import { asArrayOrEmpty } from '../../checker/internal.ts';
 import { doAllReadsMissWrites } from '../analysis/anomalies/convergence.ts';
-import { findWritesMissedByRead } from '../analysis/anomalies/missed-writes.ts';
+import {
+  findWriteLostInRace,
+  findWritesMissedByRead,
+} from '../analysis/anomalies/missed-writes.ts';
 import { isRegisterModel, ObservedValues } from '../analysis/anomalies/observed-values.ts';
 import { isRead, type SearchLimits } from '../analysis/anomalies/relaxation.ts';
 import type { FinishedOperation } from './recorder.ts';
@@ -96,7 +99,10 @@ export class MissedWriteDetector implements WriteLog {
     if (!this.#modelCanParseAll([...mutations, ...operations])) return Promise.resolve(false);
     const missesWrite = (read: Operation): boolean =>
       findWritesMissedByRead(read, mutations, this.#model).length > 0;
-    if (this.#isRegister) return Promise.resolve(operations.every(missesWrite));
+    const missesRace = (read: Operation): boolean =>
+      findWriteLostInRace(read, mutations, this.#model) !== undefined;
+    if (this.#isRegister)
+      return Promise.resolve(operations.every((read) => missesWrite(read) || missesRace(read)));
     if (this.#model.name === 'kubernetes') {
       const lists = operations.filter(({ f }) => f === 'list');
       return Promise.resolve(lists.length > 0 && lists.every(missesWrite));

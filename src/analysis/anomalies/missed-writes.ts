@@ -74,6 +74,42 @@ export function findWritesMissedByRead(
   );
 }
 
+/**
+ * Returns an acknowledged write of a register that the read misses because a compare-and-set has raced
+ * with it. The value of the read comes from a chain of comparisons, each of which found the only write
+ * of a value. No other write lies inside that chain, so one that follows its start follows all of it.
+ */
+export function findWriteLostInRace(
+  read: Operation,
+  mutations: readonly Operation[],
+  model: Model,
+): Operation | undefined {
+  const toJson = (value: Json | undefined): string | undefined =>
+    value === undefined ? undefined : canonicalJson(value);
+  const writers = Map.groupBy(mutations, (each) => toJson(model.overwrite?.(each)?.produces));
+  writers.delete(undefined);
+  writers.delete(toJson(model.initial));
+  const findOnlyWriter = (value: Json | undefined): Operation | undefined => {
+    const [writer, other] = writers.get(toJson(value)) ?? [];
+    return other === undefined ? writer : undefined;
+  };
+  const chain = new Set<Operation>();
+  let startedBy = Infinity;
+  let one = findOnlyWriter(read.output);
+  for (; one && !chain.has(one); one = findOnlyWriter(model.overwrite?.(one)?.requires)) {
+    chain.add(one);
+    startedBy = Math.min(startedBy, one.return);
+  }
+  if (chain.size < 2) return undefined;
+  return mutations.find(
+    (each) =>
+      each.invoke > startedBy &&
+      each.return < read.invoke &&
+      !chain.has(each) &&
+      model.overwrite?.(each)?.produces !== undefined,
+  );
+}
+
 /** The model allows a list from a cache to lag. A deletion without a revision is missed if its version remains. */
 function isNewerThanList({ f, input, output }: Operation, list: Json): boolean {
   const { revision, objects = null, cached } = asObjectOrEmpty(list);

@@ -1,7 +1,7 @@
 import type { Json, Model, Operation } from '../../../checker/index.ts';
 import { canonicalJson } from '../../../checker/internal.ts';
 import { selectConclusiveFinalReads } from './convergence.ts';
-import { findWritesMissedByAll } from './missed-writes.ts';
+import { findWriteLostInRace, findWritesMissedByAll } from './missed-writes.ts';
 import { isRead } from './relaxation.ts';
 import { PrefixMaximumIndex } from './running-maximum.ts';
 import type { KeyViolationCollector } from './violation.ts';
@@ -107,7 +107,28 @@ export function findRegisterViolations(
       others: [...proveApplied(source, shown.operation), ...proveApplied(shown, operation)],
     });
   }
+  if (gone.size === 0) reportFinalRace(finalReads, operations, evidence);
   return operations.filter((each) => !(dirtyReads.has(each) && isRead(each)));
+}
+
+/** Stale reads could explain the result of a race, unless the final reads keep returning it. */
+function reportFinalRace(
+  finalReads: readonly Operation[],
+  operations: readonly Operation[],
+  evidence: KeyViolationCollector,
+): void {
+  const reads = finalReads.filter(({ outcome }) => outcome === 'ok');
+  const last = reads.at(-1);
+  if (last === undefined || !evidence.hasWeakReads || evidence.hasViolation('lost-update')) return;
+  const { model } = evidence;
+  const mutations = operations.filter((each) => !isRead(each));
+  const distinct = new Map(reads.map((read) => [model.effectKey(read), read]));
+  const lost = Array.from(distinct.values(), (read) => findWriteLostInRace(read, mutations, model));
+  const missed = lost.at(-1);
+  if (missed === undefined || lost.includes(undefined)) return;
+  const predicate = (): string =>
+    `is a final read of a compare-and-set that missed ${evidence.describeOperation(missed)}`;
+  evidence.addViolation('lost-update', last, predicate, { others: [missed] });
 }
 
 function lastSeenOf({ lastObserver }: WriteWithObservers): number {
