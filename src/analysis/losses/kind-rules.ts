@@ -60,7 +60,9 @@ export class KindRules {
     const { kind, isUnattributed = false } = violation;
     // One flawed increment shifts all later sums, and a repeated element spoils the order of a list.
     if (this.#model === 'counter') return true;
-    if (this.#isOfIsolation) return kind === 'stale-or-lost' || kind === 'duplicate';
+    // After an aborted read, the check of a level no longer searches for an order of the writes.
+    if (this.#isOfIsolation)
+      return kind === 'stale-or-lost' || kind === 'duplicate' || kind === 'failed-write-visible';
     return kind === 'stale-or-lost' && isUnattributed;
   }
 
