@@ -161,6 +161,7 @@ class DataCopy {
   readonly #ownWrites = new WeakMap<Session, Map<string, number>>();
   #crashes = 0;
   #valuesRead = 0;
+  #hasWatched = false;
   #skipsGuard = false;
 
   constructor(clock: Clock, behaviours: ReadonlySet<Behaviour>) {
@@ -221,6 +222,11 @@ class DataCopy {
     const isEmpty =
       reads.length > 0 && reads.every(([, , read]) => [read ?? []].flat().length === 0);
     if (value !== null && !isEmpty) this.#valuesRead++;
+    // Watches are rare, and a client decodes their events separately.
+    if (f === 'watch' && this.has('mistyped-values') && !this.#hasWatched) {
+      this.#hasWatched = asArrayOrEmpty(value).length > 0;
+      return false;
+    }
     return value !== null && this.#valuesRead > CORRECT_VALUES_MIN;
   }
 
