@@ -81,7 +81,10 @@ export function weakenKey(
   return model.structure === 'queue' ? addFailedDequeues(removeSpareDequeues(key), weakening) : key;
 }
 
-/** A write that is repeated or applied despite a failure, and then lost, could explain these reads. */
+/**
+ * Restores the reads in the windows that miss a write from outside them. They stay omitted if writes
+ * may be flawed, because one that is repeated or applied despite a failure, and then lost, explains them.
+ */
 export function addReadsBehindDurableWrites(
   key: WeakenedKey,
   model: Model,

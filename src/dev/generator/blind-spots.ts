@@ -24,6 +24,7 @@ const hasFlawedWrites = ({ conduct }: Setup): boolean =>
 const overwritesValues = ({ workload }: Setup): boolean =>
   /register|kv|rw-transactions/.test(workload.model);
 
+/** The time between two bursts; 0 for a workload without bursts or a run without a rate. */
 const findPauseNs = ({ workload, options }: Setup): number =>
   ((workload.burstSize ?? 0) * SECOND) / Number.parseFloat(options.rate ?? 'Infinity');
 
