@@ -4,7 +4,13 @@ import type { ReadWriteValueExtractor } from '../anomalies/provenance.ts';
 import { makeIndeterminate } from '../anomalies/relaxation.ts';
 import { listOperations } from '../eventual/history.ts';
 import { findObservedWriters } from './survivors.ts';
-import { type AllowedFlaws, hasFlawedWrites, isWithin, mayHaveTakenEffect } from './weakening.ts';
+import {
+  type AllowedFlaws,
+  findSuccessors,
+  hasFlawedWrites,
+  isWithin,
+  mayHaveTakenEffect,
+} from './weakening.ts';
 
 const UPDATE_FUNCTIONS: ReadonlySet<string> = new Set([
   'add',
@@ -53,7 +59,9 @@ export function weakenWrites(columns: Columns, model: string, allowed: AllowedFl
     0,
   );
   const copies = repetitions.map((one, i) => ({ ...makeIndeterminate(one), invoke: end + 1 + i }));
-  const mayBeApplied = (one: Operation): boolean => mayHaveTakenEffect(one, allowed);
+  const successors = findSuccessors(recorded, failed);
+  const mayBeApplied = (one: Operation): boolean =>
+    mayHaveTakenEffect(one, allowed, successors.get(one)?.invokeTime);
   return columnsOf(
     [...weakened, ...copies, ...failed.filter(mayBeApplied)].toSorted(
       (a, b) => a.invoke - b.invoke,
