@@ -7,7 +7,7 @@ import {
 } from '../analysis/anomalies/committed-writes.ts';
 import { KeySample } from './key-sample.ts';
 import type { FinishedOperation } from './recorder.ts';
-import { toCheckerOperation, toFinalRead, type WriteLog } from './write-log.ts';
+import { toCheckerOperation, type WriteLog } from './write-log.ts';
 
 /** Keys outside a key group never retire, so the log keeps the newest ones and a sample of the others. */
 const RECENT_KEYS_MAX = 4096;
@@ -59,11 +59,11 @@ export class MissedCommitDetector implements WriteLog {
     const last = this.#lastReads.get(key);
     if (last === undefined) return undefined;
     const missed = this.#writes.findMissedByAll(key, [toCheckerOperation(last)]);
-    return missed && last.invokedNs - missed.write.return;
+    return missed && last.invokedNs - Math.floor(missed.write.return);
   }
 
   allReadsMissWrite(key: string, reads: readonly FinishedOperation[]): Promise<boolean> {
-    const missed = this.#writes.findMissedByAll(key, reads.map(toFinalRead));
+    const missed = this.#writes.findMissedByAll(key, reads.map(toCheckerOperation));
     return Promise.resolve(missed !== undefined);
   }
 }

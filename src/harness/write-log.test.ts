@@ -86,3 +86,11 @@ test.each([
     kind,
   ]);
 });
+
+test('a write that starts at the time of another response replaces that write', async () => {
+  const detector = new MissedWriteDetector(defined(MODELS.get(MODEL), 'the model is unknown'));
+  for (const one of [call('write', 'old', 0, 4), call('write', 'new', 4, 10)])
+    detector.trackReadOrWrite(one);
+  const reads = [call('read', 'old', 20)];
+  expect(await detector.allReadsMissWrite('k', reads, UNBOUNDED_SEARCH_LIMITS)).toBe(true);
+});

@@ -84,7 +84,7 @@ export class MissedWriteDetector implements WriteLog {
     if (!this.#modelCanParseAll([...mutations, read])) return undefined;
     const confirmed = this.#observedValuesOf(key).confirmWrites(mutations);
     const [oldest] = findWritesMissedByRead(read, confirmed, this.#model);
-    return oldest && read.invoke - oldest.return;
+    return oldest && read.invokeTime - Math.floor(oldest.return);
   }
 
   allReadsMissWrite(
@@ -95,7 +95,7 @@ export class MissedWriteDetector implements WriteLog {
     const log = this.#mutations.get(key) ?? [];
     const observed = this.#observedValuesOf(key);
     const mutations = observed.confirmWrites(log.map(toCheckerOperation));
-    const operations = reads.map(toFinalRead);
+    const operations = reads.map(toCheckerOperation);
     if (!this.#modelCanParseAll([...mutations, ...operations])) return Promise.resolve(false);
     const missesWrite = (read: Operation): boolean =>
       findWritesMissedByRead(read, mutations, this.#model).length > 0;
@@ -138,13 +138,10 @@ function dropOverwrittenWrites(log: readonly FinishedOperation[]): FinishedOpera
   );
 }
 
-/** A final read follows every write, even one that completed in the same tick of the clock. */
-export function toFinalRead(read: FinishedOperation): Operation {
-  const { invokedNs, completedNs } = read;
-  return toCheckerOperation({ ...read, invokedNs: invokedNs + 1, completedNs: completedNs + 1 });
-}
-
-/** Converts an operation for the checker, using timestamps as positions in the history. */
+/**
+ * Converts an operation for the checker, using timestamps as positions in the history. Within one tick
+ * of the clock, completions come first, so a read is repeated whenever the history shows a missed write.
+ */
 export function toCheckerOperation(finished: FinishedOperation): Operation {
   const { process, node, invocation, completion, invokedNs, completedNs } = finished;
   const ok = completion.type === 'ok' ? completion : undefined;
@@ -158,8 +155,8 @@ export function toCheckerOperation(finished: FinishedOperation): Operation {
     output: ok?.value ?? null,
     outcome: ok === undefined ? 'info' : 'ok',
     applied: ok?.applied ?? true,
-    invoke: invokedNs,
-    return: returnTime,
+    invoke: invokedNs + 0.5,
+    return: Math.max(returnTime, invokedNs + 0.75),
     invokeTime: invokedNs,
     returnTime,
     node,
