@@ -19,6 +19,8 @@ export type {
   CounterexampleOperation,
   WriteShortage,
 } from './linearizability.ts';
+export type { Clue, Explanation, ExplanationOf } from './linearizability.ts';
+export type { ShownState, StateTrace } from './linearizability.ts';
 export type { Progress, StaleRead, Step, Stuck, UnknownReason } from './linearizability.ts';
 
 // Models: take one from `MODELS`, or write an `OwnModel` and convert it with `modelOf`.

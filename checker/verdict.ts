@@ -126,6 +126,82 @@ export interface WriteShortage {
   readonly writes: readonly Operation[];
 }
 
+/** A state of the model as text of a bounded length. */
+export interface ShownState {
+  readonly text: string;
+  /**
+   * How the state differs from the preceding one, such as `seats.12: null → "ann"`. Present only if the
+   * state is too large to compare at a glance; `text` may then be truncated.
+   */
+  readonly change?: string;
+}
+
+/** The end of the longest legal order, with the state after each operation. */
+export interface StateTrace<Op = Operation> {
+  /** The state before the first operation of `order`. */
+  readonly start: ShownState;
+  /** At most 64 operations. The state before each is the state after its predecessor. */
+  readonly order: readonly {
+    readonly operation: Op;
+    /** Null if the operation leaves the state as it is. */
+    readonly after: ShownState | null;
+    /** The operation completed after the violation, and its recorded result does not fit here. */
+    readonly isResultIgnored?: true;
+  }[];
+  /**
+   * The operation that cannot be linearized, and then at most 20 that overlap it and are not in the
+   * order. Each is tried with its recorded result in the last state of `order`.
+   */
+  readonly next: readonly {
+    readonly operation: Op;
+    /** Why the operation cannot come next; null if it can. */
+    readonly rejection: string | null;
+    /** Null if the operation is rejected, or leaves the state as it is. */
+    readonly after: ShownState | null;
+  }[];
+}
+
+/** A fact about a few operations that points to the cause. The model has confirmed it. */
+export type Clue<Op = Operation> =
+  | {
+      /** Two overlapping changes are each legal in `state`, but neither is legal after the other. */
+      readonly type: 'conflict';
+      readonly operations: readonly [Op, Op];
+      readonly state: string;
+    }
+  | {
+      /** The impossible result would be legal if the acknowledged change `operation` had no effect. */
+      readonly type: 'lost';
+      readonly operation: Op;
+      /** The changes that overlap `operation`, or else the reads. */
+      readonly overlapping: readonly Op[];
+    };
+
+/** What led to the result that no order allows, in the same form for every model. */
+export interface ExplanationOf<Op> {
+  /** The state before `changes`, in the longest legal order. */
+  readonly before: string;
+  /** The changes of that order since `before`, and then overlapping changes that it lacks. */
+  readonly changes: readonly {
+    readonly operation: Op;
+    /** The state after the change; null if the order does not contain it with its recorded result. */
+    readonly after: ShownState | null;
+    /** The ids of the other changes that overlap this one, and of the impossible result if it does. */
+    readonly overlaps: readonly number[];
+  }[];
+  /** The number of further changes since `before`. */
+  readonly omittedChanges: number;
+  /** Why the model rejects the result after the longest legal order; null if it does not. */
+  readonly rejection: string | null;
+  /** Results that the operation has in some legal order. The model may be unable to list any. */
+  readonly possibleResults: readonly string[];
+  /** Whether the search for results, or their list, was cut short. */
+  readonly hasMoreResults: boolean;
+  readonly clue: Clue<Op> | null;
+}
+
+export type Explanation = ExplanationOf<Operation>;
+
 /** How far a check got before it gave up. */
 export interface Progress {
   /** The number of completions in the longest prefix that was proven linearizable. */
@@ -158,6 +234,9 @@ export type KeyVerdict =
       readonly staleReads: readonly StaleRead[];
       /** A human-readable explanation of the violation, derived from the evidence. */
       readonly sentence: string;
+      /** Both are absent if the budget ran out before a legal order of the earlier operations was found. */
+      readonly explanation?: Explanation;
+      readonly trace?: StateTrace;
     }
   | {
       readonly valid: 'unknown';

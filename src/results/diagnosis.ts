@@ -72,6 +72,8 @@ export interface Diagnosis {
   readonly faults: readonly number[];
   /** A frequent cause of the pattern. Unlike the facts, it is not an observation. */
   readonly typicalCause: string | null;
+  /** One sentence on what the faults and the other keys of the run suggest, such as a race. */
+  readonly circumstances?: string;
 }
 
 /** The part of a diagnosis that a finding of a hunt or a nightly run carries. */

@@ -1,5 +1,6 @@
 import type { EngineName, InstantForm, Json, UnknownReason } from '../../checker/index.ts';
 import type { EventualResult, HistoryFindings } from './eventual.ts';
+import type { ReportedExplanation, ReportedTrace } from './explanation.ts';
 import type { TimestampedNodeExit } from './node-exit.ts';
 import type { RunIsolationResult } from './run-isolation.ts';
 
@@ -127,6 +128,9 @@ export interface NonLinearizableKeyReport {
   /** The explanation of the violation, derived only from the evidence. */
   readonly sentence: string;
   readonly couldNotPlace: ReportedOperation;
+  /** Both are absent in older results, and if the budget ran out before a legal order was found. */
+  readonly explanation?: ReportedExplanation;
+  readonly trace?: ReportedTrace;
   /** Null if the budget left no time to compute a counterexample. */
   readonly counterexample: ReportedCounterexample | null;
   /** The evidence is from the history in which the windows of a documented loss are weakened. */

@@ -1,0 +1,116 @@
+import type { Clue, ShownState } from '../../../checker/index.ts';
+import { plural } from '../../lib/text.ts';
+import type { ReportedExplanation } from '../../results/explanation.ts';
+import { labelOperation } from '../../results/operation-text.ts';
+import type { NonLinearizableKeyReport, ReportedOperation } from '../../results/verdict.ts';
+
+/** One row of an explanation. Terminals, pages and assertions show the same rows. */
+export interface ExplanationRow {
+  readonly role: 'before' | 'change' | 'omitted' | 'impossible' | 'possible' | 'clue';
+  /** Empty if the row continues the previous one. */
+  readonly label: string;
+  /** The operation of the row. Its line number precedes `text`. */
+  readonly operation?: ReportedOperation;
+  readonly text: string;
+  /** The state after a change and the operations that it overlaps, or the model's rejection. */
+  readonly note?: string;
+}
+
+type ExplainedKey = Pick<NonLinearizableKeyReport, 'explanation' | 'couldNotPlace' | 'key'>;
+
+/**
+ * Returns no rows for a key without an explanation. The texts contain users' values unescaped.
+ *
+ * @param noun - the word for a position in the history
+ */
+export function listExplanationRows(
+  failure: ExplainedKey,
+  noun: string = 'line',
+): readonly ExplanationRow[] {
+  const { explanation, couldNotPlace: operation, key } = failure;
+  if (explanation === undefined) return [];
+  const { before, omittedChanges, possibleResults, hasMoreResults, rejection, clue } = explanation;
+  const rows: ExplanationRow[] = [
+    { role: 'before', label: 'state before', text: before },
+    ...listChangeRows(explanation, failure, noun),
+  ];
+  if (omittedChanges > 0)
+    rows.push({
+      role: 'omitted',
+      label: '',
+      text: `… and ${plural(omittedChanges, 'more change')}`,
+    });
+  // The rejection of a short value would only repeat one of the possible results.
+  const hasDetail =
+    rejection !== null && (possibleResults.length === 0 || possibleResults.some(isLong));
+  const text = labelOperation(operation, key);
+  rows.push({
+    role: 'impossible',
+    label: 'impossible',
+    operation,
+    text,
+    ...(hasDetail && { note: rejection }),
+  });
+  if (possibleResults.length > 0) {
+    const results = [...possibleResults, ...(hasMoreResults ? ['…'] : [])].join(' or ');
+    rows.push({ role: 'possible', label: 'possible', text: results });
+  }
+  if (clue !== null)
+    rows.push({ role: 'clue', label: 'clue', text: describeClue(clue, key, noun) });
+  return rows;
+}
+
+const SHORT_VALUE_LENGTH_MAX = 24;
+
+function isLong(value: string): boolean {
+  return value.length > SHORT_VALUE_LENGTH_MAX;
+}
+
+function listChangeRows(
+  { changes }: ReportedExplanation,
+  { couldNotPlace, key }: ExplainedKey,
+  noun: string,
+): readonly ExplanationRow[] {
+  const all = [...changes.map(({ operation }) => operation), couldNotPlace];
+  return changes.map(({ operation, after, overlaps }, i) => {
+    const others = all.filter(({ id }) => overlaps.includes(id));
+    const overlap =
+      others.length > 2 && others.length === changes.length
+        ? 'overlaps all'
+        : `overlaps ${formatPositions(others, noun)}`;
+    const notes = [
+      after === null ? 'not in the order' : describeNewState(after),
+      ...(others.length === 0 ? [] : [overlap]),
+    ];
+    const text = labelOperation(operation, key);
+    return {
+      role: 'change',
+      label: i === 0 ? 'changes' : '',
+      operation,
+      text,
+      note: notes.join('; '),
+    };
+  });
+}
+
+function describeNewState({ text, change }: ShownState): string {
+  return change ?? `state ${text}`;
+}
+
+function formatPositions(operations: readonly ReportedOperation[], noun: string): string {
+  const lines = operations.map(({ line }) => line).toSorted((a, b) => a - b);
+  return `${noun}${lines.length === 1 ? '' : 's'} ${lines.join(', ')}`;
+}
+
+function describeClue(clue: Clue<ReportedOperation>, key: string | null, noun: string): string {
+  const name = (one: ReportedOperation): string =>
+    `${noun} ${one.line} (${labelOperation(one, key)})`;
+  if (clue.type === 'conflict') {
+    const names = clue.operations.map(name).join(' and ');
+    return `${names} overlapped; each is legal in state ${clue.state}, but not after the other`;
+  }
+  const { operation, overlapping } = clue;
+  const overlap =
+    overlapping.length === 0 ? '' : `; it overlapped ${overlapping.map(name).join(' and ')}`;
+  return `the result would be legal if ${name(operation)} had no effect${overlap}`;
+}
