@@ -7,13 +7,14 @@ import { findCounterexample } from './counterexample.ts';
 import { SMALL_COUNTEREXAMPLE_OPS_MAX } from './minimization.ts';
 import { WorkBudget } from './work-budget.ts';
 import { sentenceOf } from './explanation.ts';
+import { explainViolation, type ExplainedViolation } from './recent/explain-violation.ts';
 import { findStaleReads } from './stale-read.ts';
 import { locateFirstViolation } from './stuck.ts';
 import { buildWriteShortage, explainWriteShortage } from './write-shortage.ts';
 import { Phrases } from './phrases.ts';
 
 /** The evidence that the history of an object is not linearizable. */
-export interface ViolationEvidence {
+export interface ViolationEvidence extends ExplainedViolation {
   readonly stuck: Stuck;
   readonly counterexample: Counterexample | undefined;
   readonly writeShortage?: WriteShortage;
@@ -33,7 +34,9 @@ export function* collectEvidence(
   const first = staleReads[0]?.read;
   const proof =
     refuted.byRank ?? (first === undefined ? undefined : completionRank(table, first.id));
-  const stuck = yield* locateFirstViolation(table, model, budget, { ...refuted, byRank: proof });
+  const bounds = { ...refuted, byRank: proof };
+  const { tail, ...stuck } = yield* locateFirstViolation(table, model, budget, bounds);
+  const explained = explainViolation(table, model, budget, stuck, tail);
   // The prefix that ends with this completion has no legal order, so later events are irrelevant.
   const byRank = completionRank(table, stuck.operation.id) ?? table.events.length - 1;
   const effort = WorkBudget.forCounterexample(budget, table.size);
@@ -42,7 +45,7 @@ export function* collectEvidence(
   const known = { ...refuted, byRank, stale, wanted };
   const found = yield* findCounterexample(table, model, known, effort);
   yield 'running';
-  const evidence = { stuck, counterexample: found?.counterexample, staleReads };
+  const evidence = { stuck, counterexample: found?.counterexample, staleReads, ...explained };
   const size = evidence.counterexample?.operations.filter(({ isWeak }) => !isWeak).length;
   const isSmall = size !== undefined && size <= SMALL_COUNTEREXAMPLE_OPS_MAX;
   if (!isSmall && refuted.shortage !== undefined && byRank === refuted.byRank) {

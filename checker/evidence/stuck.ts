@@ -10,13 +10,17 @@ import { sameJson } from '../history/json.ts';
 import { lowerBound } from '../lower-bound.ts';
 import { REJECTED, type Model } from '../models/model.ts';
 import { formatTruncatedValue } from '../models/register.ts';
-import { createReplay } from '../models/replay.ts';
 import { Cursor, type Table } from '../history/table.ts';
 import { SHOWN_LINEARIZED_OPS_MAX, type Budget, type Candidate, type Stuck } from '../verdict.ts';
 import { WorkBudget } from './work-budget.ts';
 import { Phrases } from './phrases.ts';
 import { formatOnlyFailedWriters } from './failed-writes.ts';
-import { countReplayedOpsPerYield } from './verify-witness.ts';
+import {
+  replayOrder,
+  replayOrderTail,
+  type OrderTail,
+  type PrefixLinearization,
+} from './recent/order-tail.ts';
 import { takeHistoryPrefix } from './prefix.ts';
 import { asOpen } from './weakening.ts';
 import { tightenContainerRefutation } from './container-refutation.ts';
@@ -25,6 +29,11 @@ import { FullKeyHistory } from './full-key-history.ts';
 const LISTED_CONCURRENT_OPS_MAX = 50;
 /** Past this many events, optional details are skipped: other final states and unwritten values. */
 const DETAILED_PREFIX_EVENTS_MAX = 40_000;
+
+export interface LocatedViolation extends Stuck {
+  /** Undefined if the budget ran out before a legal order of the earlier operations was found. */
+  readonly tail: OrderTail | undefined;
+}
 
 /**
  * Finds where a history stops being linearizable. Every prefix of a linearizable history is
@@ -41,7 +50,7 @@ export function* locateFirstViolation(
   model: Model,
   budget: Budget,
   { byRank: provedBy, conflict, orderBefore, provenRank = 0 }: ViolationRankBounds,
-): Generator<Slice, Stuck> {
+): Generator<Slice, LocatedViolation> {
   const effort = WorkBudget.forBisection(budget, table.size);
   const context = { table, model, effort };
   if (provedBy !== undefined && orderBefore !== undefined) {
@@ -96,12 +105,6 @@ export function* locateFirstViolation(
 type ViolationRankBounds = Pick<NotLinearizable, 'byRank' | 'orderBefore' | 'provenRank'> &
   Partial<Pick<NotLinearizable, 'conflict'>>;
 
-/** A legal order, as rows of a table that may hold only a prefix of the history. */
-interface PrefixLinearization {
-  readonly table: Table;
-  readonly rows: Int32Array;
-}
-
 function completionRanks(table: Table): Int32Array {
   const ranks = new Int32Array(table.completed);
   let next = 0;
@@ -138,7 +141,7 @@ function* sampleFinalStates(
   const states: Json[] = [];
   for (const order of search.sampleOrdersByFinalState) {
     const linearization = { table: prefix, rows: operationsToRows(problem, order) };
-    const replayed = yield* within(withGrace(budget), replayLinearization(linearization, model));
+    const replayed = yield* within(withGrace(budget), replayOrder(linearization, model));
     if (replayed !== undefined) states.push(replayed.result);
   }
   return states;
@@ -150,13 +153,13 @@ function* describeStuckOperation(
   rank: number,
   found: PrefixLinearization | undefined,
   finalStates: readonly Json[],
-): Generator<Slice, Stuck> {
+): Generator<Slice, LocatedViolation> {
   const row = (table.events[rank] as number) >>> 1;
   const operation = table.operation(row);
   const phrases = new Phrases(table.columns);
-  const reached = found && (yield* effort.runWithinGracePeriod(replayLinearization(found, model)));
+  const reached = found && (yield* effort.runWithinGracePeriod(replayOrderTail(found, model)));
   const order = reached === undefined ? undefined : found;
-  const state = reached === undefined ? model.initial : reached;
+  const state = reached === undefined ? model.initial : reached.state;
   // Without an order, the state is known only if no operation had completed earlier.
   const isKnown =
     order !== undefined ||
@@ -179,6 +182,7 @@ function* describeStuckOperation(
     states,
     candidates: yield* describeConcurrentOps(findConcurrentOps(table, row, model), order, reject),
     note: explainUnwrittenValue(table, row, model, phrases),
+    tail: reached ?? (isKnown ? { steps: [], state } : undefined),
   };
 }
 
@@ -240,29 +244,6 @@ function explainUnwrittenValue(
   return failed.length > 0
     ? formatOnlyFailedWriters(failed, phrases, formatTruncatedValue(required))
     : `no write of ${formatTruncatedValue(required)} had been invoked by then`;
-}
-
-/** Returns the state after a legal order. */
-function* replayLinearization(
-  { table, rows }: PrefixLinearization,
-  model: Model,
-): Generator<Slice, Json> {
-  const cursor = new Cursor(table.columns);
-  if (model.overwrite !== undefined) {
-    // If no effect depends on the state, the last write determines the state.
-    for (let i = rows.length - 1; i >= 0; i--) {
-      const effect = model.overwrite(cursor.at(rows[i] as number));
-      if (effect === undefined) break;
-      if (effect.produces !== undefined) return effect.produces;
-      if (i === 0) return model.initial;
-    }
-  }
-  const object = createReplay(model);
-  for (let i = 0; i < rows.length; i++) {
-    if ((i + 1) % countReplayedOpsPerYield(model) === 0) yield 'running';
-    object.apply(cursor.at(rows[i] as number));
-  }
-  return object.state();
 }
 
 export function rowsToIds(table: Table, rows: Int32Array): Int32Array {

@@ -2,7 +2,7 @@ import { isAcknowledgement } from '../format/event-type-aliases.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { sameJson } from '../history/json.ts';
 import { findNonJson } from '../history/non-json.ts';
-import { REJECTED, type StepMeter } from './model.ts';
+import { REJECTED, type Response, type StepMeter } from './model.ts';
 import { StateDigest } from './state-digest.ts';
 import { StateSet } from './state-set.ts';
 import { isPlainJson } from './plain-json.ts';
@@ -117,6 +117,17 @@ export class ModelRunner<State> {
     if (this.#seesOutputOf(operation) && outcomes.some((one) => this.#matches(one, operation)))
       return `the model does not allow the result ${formatTruncatedValue(operation.output)} in this state`;
     return this.guard(operation, 'output', () => explainResponse(outcomes, operation.output));
+  }
+
+  listResponses(states: readonly Json[], operation: Operation): readonly (Response | undefined)[] {
+    return states
+      .flatMap((state) => this.#callStep(this.states.decode(state), operation, false))
+      .map(({ output, applied = true }) => {
+        if (output === undefined && !this.#seesOutputOf(operation))
+          return { output: operation.output, applied };
+        if (output === undefined || typeof output === 'function') return undefined;
+        return { output: JSON.parse(JSON.stringify(output)) as Json, applied };
+      });
   }
 
   #seesOutputOf(operation: Operation): boolean {

@@ -120,7 +120,13 @@ export interface Model {
   describeState(state: Json): string;
   /** Explains why `step` rejects the operation in this state. */
   explainRejection(state: Json, operation: Operation): string;
+  /** Lists the responses that the call can get in this state; undefined stands for a predicate. */
+  listResponses?(state: Json, operation: Operation): readonly (Response | undefined)[];
+  /** See `ModelWatch.runOptional`. */
+  runOptional?<T>(work: () => T): T | undefined;
 }
+
+export type Response = Pick<Operation, 'output' | 'applied'>;
 
 /** Measures a step of a custom model, which may be slow or compute millions of outcomes. */
 export interface StepMeter {

@@ -95,4 +95,9 @@ export interface ModelWatch {
   /** @param operation - the operation's id */
   enter(operation: number): void;
   leave(): void;
+  /**
+   * Runs work that no verdict depends on, and that may call the model in states that the check never
+   * reached. Returns undefined if it had to stop the work.
+   */
+  runOptional?<T>(work: () => T): T | undefined;
 }

@@ -67,5 +67,8 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_W
       isDeterministic ? describeOne(state) : possibleStates(state).map(describeOne).join(' or '),
     explainRejection: (state, operation) =>
       runner.explainRejection(possibleStates(state), operation),
+    listResponses: (state, operation) =>
+      runner.listResponses(isDeterministic ? [state] : (state as readonly Json[]), operation),
+    ...(watch.runOptional && { runOptional: (work) => watch.runOptional?.(work) }),
   };
 }

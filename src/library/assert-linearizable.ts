@@ -17,6 +17,7 @@ import {
   Table,
 } from '../../checker/index.ts';
 import { createObjectNamer, startDefaultBudget, toStrictModel } from '../../checker/internal.ts';
+import { withOptionalWorkLimit } from '../analysis/judge/model-watchdog.ts';
 import {
   buildInvalidKeyReport,
   oneEventPerLine,
@@ -153,7 +154,9 @@ function resolveModel<State>(
 ): Model {
   const isCustom =
     typeof given === 'object' && typeof given?.step === 'function' && !('malformed' in given);
-  const model = isCustom ? modelOf(toRecorderModel(given)) : MODELS.get(given as string);
+  const model = isCustom
+    ? modelOf(toRecorderModel(given), withOptionalWorkLimit())
+    : MODELS.get(given as string);
   if (model === undefined) {
     throw new TypeError(
       `the model must be a custom model with a step function, or one of the names ${[...MODELS.keys()].join(', ')}`,

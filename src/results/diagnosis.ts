@@ -74,6 +74,8 @@ export interface Diagnosis {
   readonly typicalCause: string | null;
   /** One sentence on what the faults and the other keys of the run suggest, such as a race. */
   readonly circumstances?: string;
+  /** Set if several keys all failed, and no fault preceded the first violation. */
+  readonly isClientSuspected?: true;
 }
 
 /** The part of a diagnosis that a finding of a hunt or a nightly run carries. */

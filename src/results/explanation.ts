@@ -13,12 +13,15 @@ export type TracedOperation = Pick<ReportedOperation, 'id' | 'line'> & { readonl
 /** The states for a timeline, stored as `verdict.failures[].trace`. */
 export type ReportedTrace = StateTrace<TracedOperation>;
 
-/** Rates how much a failed key explains. Higher is better. */
+/**
+ * Rates how much a failed key explains, as an integer from 0 to 300. A clue counts most, above all
+ * one that names overlapping operations, and then a short list of changes.
+ */
 export function rateExplanation({ explanation }: NonLinearizableKeyReport): number {
   if (explanation === undefined) return 0;
   const { clue, changes, omittedChanges } = explanation;
   const count = changes.length + omittedChanges;
-  const brevity = 1 / (1 + Math.max(0, count - 2) + (count === 0 ? 2 : 0));
+  const brevity = Math.ceil(100 / (count === 0 ? 3 : Math.max(1, count - 1)));
   if (clue === null) return brevity;
-  return brevity + (clue.type === 'conflict' ? 2 : clue.overlapping.length > 0 ? 2 : 1);
+  return brevity + (clue.type === 'conflict' || clue.overlapping.length > 0 ? 200 : 100);
 }

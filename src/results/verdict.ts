@@ -1,6 +1,6 @@
 import type { EngineName, InstantForm, Json, UnknownReason } from '../../checker/index.ts';
 import type { EventualResult, HistoryFindings } from './eventual.ts';
-import type { ReportedExplanation, ReportedTrace } from './explanation.ts';
+import { rateExplanation, type ReportedExplanation, type ReportedTrace } from './explanation.ts';
 import type { TimestampedNodeExit } from './node-exit.ts';
 import type { RunIsolationResult } from './run-isolation.ts';
 
@@ -247,18 +247,18 @@ export interface JudgeVerdict {
 }
 
 /**
- * Returns the failures in display order: the key of the worst stale read, then the rest by
- * position.
+ * Returns the failures in display order: the key of the worst stale read, or else the key that
+ * explains most, and then the rest by position.
  */
 export function failuresInOrder({
   failures,
   stale,
 }: Pick<JudgeVerdict, 'failures' | 'stale'>): readonly NonLinearizableKeyReport[] {
   if (failures.some((one) => one.isBeyondLoss ?? one.isWithinLoss)) return failures;
-  return [
-    ...failures.filter((failure) => isStaleReadOnFailedKey(failure, stale.worst)),
-    ...failures.filter((failure) => !isStaleReadOnFailedKey(failure, stale.worst)),
-  ];
+  const first =
+    failures.find((failure) => isStaleReadOnFailedKey(failure, stale.worst)) ??
+    failures.toSorted((a, b) => rateExplanation(b) - rateExplanation(a))[0];
+  return first === undefined ? [] : [first, ...failures.filter((failure) => failure !== first)];
 }
 
 function isStaleReadOnFailedKey(

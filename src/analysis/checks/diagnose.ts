@@ -7,6 +7,7 @@ import type { RunPaths } from '../../results/paths.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { readRunEvidence, type RunViolationsAndFaults } from '../anomalies/classify.ts';
 import { withoutRaft } from '../anomalies/diagnosis/catalog.ts';
+import { withCircumstances } from '../anomalies/diagnosis/circumstances.ts';
 import { listExcuses, summarizeByKindAndDiagnosis } from '../anomalies/excuses.ts';
 import type { AnalysisLimits } from '../judge/analysis-budget.ts';
 import { classifyVerdict } from './index.ts';
@@ -69,7 +70,9 @@ export async function assessViolations<Verdict extends JudgeVerdict | undefined>
     weaknesses,
     expectations,
   });
-  const diagnoses = isRaft ? summaries.diagnoses : summaries.diagnoses.map(withoutRaft);
+  const diagnoses = summaries.diagnoses.map((one) =>
+    withCircumstances(isRaft ? one : withoutRaft(one), verdict, run.events),
+  );
   const assessment = {
     ...summaries,
     diagnoses,

@@ -1,8 +1,11 @@
 import type { ModelWatch } from '../../../checker/index.ts';
 import { SECOND } from '../../lib/duration.ts';
+import { callWithTimeLimit } from '../../lib/time-limit.ts';
 
 /** Models return within microseconds, so a call that takes this long is an infinite loop. */
 export const MODEL_CALL_TIMEOUT_NS: number = 5 * SECOND;
+/** Shorter than `MODEL_CALL_TIMEOUT_NS`, so that a hang in an explanation fails no check. */
+const OPTIONAL_WORK_TIMEOUT_NS = 3 * SECOND;
 const WATCHDOG_INTERVAL_MS = 250;
 /** The heap limit of a thread that runs a custom model, whose states are on the heap. */
 export const MODEL_HEAP_MEBIBYTES_MAX = 4096;
@@ -19,13 +22,31 @@ export function createWatchCounters(): Int32Array {
 
 /** Writes the calls of a custom model to the counters that `startWatchdog` reads. */
 export function reportModelCalls(watch: Int32Array): ModelWatch {
-  return {
+  return withOptionalWorkLimit({
     enter(operation) {
       Atomics.store(watch, WATCHDOG_SLOT_INDEXES.operation, operation + 1);
       Atomics.add(watch, WATCHDOG_SLOT_INDEXES.calls, 1);
     },
     leave() {
       Atomics.store(watch, WATCHDOG_SLOT_INDEXES.operation, 0);
+    },
+  });
+}
+
+/** Stops optional work that hangs, and skips all such work afterwards. */
+export function withOptionalWorkLimit(
+  watch: ModelWatch = { enter: () => undefined, leave: () => undefined },
+  limitNs: number = OPTIONAL_WORK_TIMEOUT_NS,
+): ModelWatch {
+  let hasHung = false;
+  return {
+    ...watch,
+    runOptional(work) {
+      if (hasHung) return undefined;
+      const finished = callWithTimeLimit(() => ({ result: work() }), limitNs);
+      hasHung = finished === undefined;
+      if (hasHung) watch.leave();
+      return finished?.result;
     },
   };
 }

@@ -14,6 +14,7 @@ import {
   type WriteShortage,
 } from '../../../checker/linearizability.ts';
 import { defined } from '../../lib/assert.ts';
+import { toReportedExplanation, toReportedTrace } from './reported-explanation.ts';
 import { selectStaleReads } from './failure-selection.ts';
 import { findOverlappingFaults } from './faults.ts';
 import { showStates, type ShownStates } from './shown-states.ts';
@@ -46,7 +47,7 @@ export function buildInvalidKeyReport(
   shown: ShownStates = showStates(verdict, context.model),
 ): NonLinearizableKeyReport {
   const { columns } = table;
-  const { stuck, staleReads, counterexample, writeShortage } = verdict;
+  const { stuck, staleReads, counterexample, writeShortage, explanation, trace } = verdict;
   const { model, lineOf } = context;
   // The evidence may contain an operation without its completion, so look up the recorded one.
   const recorded = (id: number): Operation =>
@@ -89,6 +90,8 @@ export function buildInvalidKeyReport(
     engine: verdict.engine,
     sentence: verdict.sentence,
     couldNotPlace: report(stuck.operation),
+    ...(explanation && { explanation: toReportedExplanation(explanation, report) }),
+    ...(trace && { trace: toReportedTrace(trace, report) }),
     counterexample:
       counterexample === undefined
         ? null

@@ -1,5 +1,6 @@
 import type { Operation, ReportedAnomaly } from '../../../../checker/index.ts';
 import { asArrayOrEmpty } from '../../../../checker/internal.ts';
+import { rateExplanation } from '../../../results/explanation.ts';
 import type { NonLinearizableKeyReport, ReportedOperation } from '../../../results/verdict.ts';
 import { isRead } from '../relaxation.ts';
 import type { ViolationGroup } from '../violation.ts';
@@ -61,7 +62,8 @@ export function tallyFromCounterexample(
     faults: listFaultIndexes(matcher, Math.min(...completions), Math.max(...completions)),
   });
   // An example from a classification rule names the missed write, and is therefore preferred.
-  const rank = -Number.MAX_SAFE_INTEGER / 2 - failure.couldNotPlace.id;
+  const merit = rateExplanation(failure) * 2 ** 32 - failure.couldNotPlace.id;
+  const rank = merit - Number.MAX_SAFE_INTEGER / 2;
   return { name: match.name, count, rank, example };
 }
 

@@ -1,0 +1,33 @@
+import type { Clue, Explanation, Operation, StateTrace } from '../../../checker/index.ts';
+import type { ReportedExplanation, ReportedTrace } from '../../results/explanation.ts';
+import type { ReportedOperation } from '../../results/verdict.ts';
+
+type Reporter = (operation: Operation) => ReportedOperation;
+
+export function toReportedExplanation(
+  { changes, clue, ...rest }: Explanation,
+  report: Reporter,
+): ReportedExplanation {
+  return {
+    ...rest,
+    changes: changes.map((change) => ({ ...change, operation: report(change.operation) })),
+    clue: clue && toReportedClue(clue, report),
+  };
+}
+
+function toReportedClue(clue: Clue, report: Reporter): Clue<ReportedOperation> {
+  return clue.type === 'conflict'
+    ? { ...clue, operations: [report(clue.operations[0]), report(clue.operations[1])] }
+    : { ...clue, operation: report(clue.operation), overlapping: clue.overlapping.map(report) };
+}
+
+export function toReportedTrace(
+  { start, order, next }: StateTrace,
+  report: Reporter,
+): ReportedTrace {
+  const shorten = <Step extends { readonly operation: Operation }>(step: Step) => {
+    const { id, line, description, label = description } = report(step.operation);
+    return { ...step, operation: { id, line, label } };
+  };
+  return { start, order: order.map(shorten), next: next.map(shorten) };
+}
