@@ -13,6 +13,7 @@ import { formatScheduledFaults, readRecordedOptions } from './command-line.ts';
 import { BENCH_WORKLOAD_NAME, findFastestMeasurement } from './bench.ts';
 import { readBenchmark, readStatistics, readVerdict } from './documents.ts';
 import { JSON_SCHEMA_VERSION, type ListedRun, type RunListJson } from './json.ts';
+import type { RunResults } from './record.ts';
 import { viewVerdict } from './verdicts/index.ts';
 import { nameAppliedExcuse } from '../results/excuses.ts';
 
@@ -81,14 +82,24 @@ export function isRunDirectory(
   }
 }
 
+/** A listed run, with the documents from which it was made. */
+export interface RunListing extends Pick<RunResults, 'verdict' | 'statistics' | 'outcome'> {
+  readonly run: ListedRun;
+  readonly manifest: Manifest | undefined;
+}
+
 export async function readListedRun(directory: string): Promise<ListedRun> {
+  return (await readRunListing(directory)).run;
+}
+
+export async function readRunListing(directory: string): Promise<RunListing> {
   const paths = runPaths(directory);
   const manifest: Manifest | undefined = await readManifest(paths.manifest).catch(() => undefined);
   const verdict = (await readVerdict(paths)).document;
   const statistics = (await readStatistics(paths)).document;
   const outcome = await readRunOutcome(paths.cluster);
   const nemesis = manifest && (formatScheduledFaults(manifest) ?? manifest.config?.['nemesis']);
-  return {
+  const run: ListedRun = {
     directory,
     startedAt: manifest?.startedAt ?? null,
     valid: verdict?.valid ?? null,
@@ -107,6 +118,7 @@ export async function readListedRun(directory: string): Promise<ListedRun> {
     seed: manifest?.seed ?? null,
     ...(manifest?.workloads && (await sumWorkloads(directory))),
   };
+  return { run, manifest, verdict, statistics, outcome };
 }
 
 /** Returns the worst verdict and the total load of several workloads. */
@@ -174,7 +186,7 @@ function formatRunOutcomeLabel(outcome: RunOutcome | undefined): string {
 }
 
 /** Merges the histograms, because quantiles cannot be averaged. */
-function okLatencyP99Ns({ rows }: Pick<RunStatisticsSnapshot, 'rows'>): number | null {
+export function okLatencyP99Ns({ rows }: Pick<RunStatisticsSnapshot, 'rows'>): number | null {
   const merged = new LatencyHistogram();
   try {
     for (const { outcome, histogram } of rows) {

@@ -1,4 +1,5 @@
 import type { VerdictSeverity } from './browser/chart-data.ts';
+import type { KeyFigure } from './browser/data.ts';
 import type { SafeHtml } from './html/html.ts';
 
 /** A string is escaped. Only HTML shows `SafeHtml`, and `undefined` renders nothing. */
@@ -14,6 +15,8 @@ export interface ResultPage {
   readonly tone?: VerdictSeverity;
   /** The main statement, directly below the headline. */
   readonly summary?: Markup;
+  /** Tiles, which only HTML shows. */
+  readonly figures?: readonly KeyFigure[];
   /** Lines in small print that describe the setup. */
   readonly facts?: readonly Markup[];
   /** A section without content is omitted. */

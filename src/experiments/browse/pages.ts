@@ -86,22 +86,22 @@ function renderResults(kind: ResultKind, results: readonly ListedResult[]): read
   const renderSome = (label: string, some: readonly ListedResult[]): Markup => {
     const table = renderTable({
       label,
-      columns: ['started (UTC)', 'result', 'summary', 'directory'].map((title) => ({ title })),
+      columns: ['verdict', 'headline', 'started (UTC)', 'directory'].map((title) => ({ title })),
       rows: some.map(({ directory, page, startedAt, exit, meaning, summary }) => {
         // The page of an unreadable result cannot be rendered.
         const href = meaning === 'unreadable' ? undefined : urlOfResultFile(directory, page);
         return [
-          escapedHtml`<span class="unbroken">${renderLink(startedAt === null ? 'unknown' : formatUtcMinute(startedAt), href)}</span>`,
           // A measurement of stale reads that succeeded is no verdict on the store.
           kind.name === 'stale-reads' && exit === EXIT.pass
             ? 'measured'
             : renderExitCell(exit, meaning === 'unreadable' ? meaning : undefined),
-          escapedHtml`<span class="summary">${summary}</span>`,
-          escapedHtml`<span class="unbroken fact">${nameOfResult(directory)}</span>`,
+          renderLink(summary, href),
+          startedAt === null ? 'unknown' : formatUtcMinute(startedAt),
+          escapedHtml`<span class="fact">${nameOfResult(directory)}</span>`,
         ];
       }),
     });
-    return table && escapedHtml`<div class="listing results">${table}</div>`;
+    return table && escapedHtml`<div class="listing">${table}</div>`;
   };
   const older = results.slice(UNFOLDED_RESULTS_MAX);
   const folded = renderSome(`Older ${kind.noun}s`, older);

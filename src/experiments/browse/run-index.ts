@@ -1,19 +1,20 @@
 import path from 'node:path';
 import type { ListedRun } from '../../report/json.ts';
-import { readListedRun, listRunDirectories } from '../../report/list.ts';
+import { listRunDirectories } from '../../report/list.ts';
 import { DirectoryCache } from './catalog.ts';
 import { formatListedExit } from '../../report/list.ts';
+import { readRunRow, type RunRow } from './run-row.ts';
 
 export interface RunFilter {
   /** `valid`, `invalid`, `unknown` or `none`; any other value matches all runs. */
   readonly verdict: string;
-  /** Search terms that must all occur in the run's name or settings. */
+  /** Search terms that must all occur in the run's name, headline or options. */
   readonly text: string;
   readonly from: number;
 }
 
 export interface RunListPage {
-  readonly runs: readonly ListedRun[];
+  readonly runs: readonly RunRow[];
   readonly hasMore: boolean;
   /** The number of all runs, whether they match or not. */
   readonly total: number;
@@ -27,7 +28,7 @@ const READ_CONCURRENCY = 16;
  */
 export class RunListingCache {
   readonly #resultsDir: string;
-  readonly #known = new DirectoryCache(readListedRun);
+  readonly #known = new DirectoryCache(readRunRow);
 
   constructor(resultsDir: string) {
     this.#resultsDir = resultsDir;
@@ -39,7 +40,7 @@ export class RunListingCache {
   ): Promise<RunListPage> {
     const directories = await listRunDirectories(this.#resultsDir);
     const terms = text.toLowerCase().split(/\s+/);
-    const matching: ListedRun[] = [];
+    const matching: RunRow[] = [];
     for (let i = 0; i < directories.length; i += READ_CONCURRENCY) {
       if (matching.length > from + size) break;
       const some = directories.slice(i, i + READ_CONCURRENCY);
@@ -62,7 +63,7 @@ export class RunListingCache {
   }
 
   /** Returns undefined if the run was deleted in the meantime. */
-  async #readCachedRun(directory: string): Promise<ListedRun | undefined> {
+  async #readCachedRun(directory: string): Promise<RunRow | undefined> {
     const run = await this.#known.get(directory).catch(() => undefined);
     // An unfinished run is not cached, because it can change without changing its directory.
     if (run?.exit === null) this.#known.forget(directory);
@@ -70,13 +71,18 @@ export class RunListingCache {
   }
 }
 
-function matchesFilter(run: ListedRun, verdict: string, terms: readonly string[]): boolean {
+function matchesFilter(run: RunRow, verdict: string, terms: readonly string[]): boolean {
   const known = ['valid', 'invalid', 'unknown', 'none'];
   if (known.includes(verdict) && verdict !== classifyRunVerdict(run)) return false;
-  const { directory, workload, target, nemesis, plantedBug, seed, set } = run;
+  const { directory, workload, target, nemesis, plantedBug, seed, headline, options } = run;
   const suite = path.basename(path.dirname(directory));
   const fields = [suite, path.basename(directory), workload, target, nemesis, plantedBug, seed];
-  const all = [...fields, run.exit === null ? formatListedExit(run) : run.meaning, ...set]
+  const all = [
+    ...fields,
+    run.exit === null ? formatListedExit(run) : run.meaning,
+    headline,
+    ...options,
+  ]
     .join(' ')
     .toLowerCase();
   return terms.every((word) => all.includes(word));

@@ -4,7 +4,8 @@ import path from 'node:path';
 import { usageError } from '../../lib/failure-message.ts';
 import { renderReportPage } from '../../report/html/index.ts';
 import { renderResultPage } from '../../report/html/result-page.ts';
-import { isRunDirectory, type ListedRun, listRuns, readRunRecord } from '../../report/index.ts';
+import { isRunDirectory, type ListedRun, readRunRecord } from '../../report/index.ts';
+import { listRunDirectories } from '../../report/list.ts';
 import { wasHistoryRemoved } from '../../report/record.ts';
 import { runPaths } from '../../results/paths.ts';
 import { listWorkloadDirectories } from '../../results/workloads.ts';
@@ -14,6 +15,7 @@ import { listPageLinks, replacePageLinks } from './page-links.ts';
 import { createOverviewReader, renderIndexPage } from './pages.ts';
 import { findKindsWithPage, renderStoredPage } from './rewrite.ts';
 import { resolveServedFile } from './run-files.ts';
+import { readRunRow, type RunRow } from './run-row.ts';
 import { renderStaticRuns } from './run-table.ts';
 import { isInside, resolveLinks, SiteDirectory } from './site-directory.ts';
 
@@ -43,7 +45,10 @@ export interface WrittenSite {
  */
 export async function writeSite(resultsDir: string, output: string): Promise<WrittenSite> {
   const overview = await createOverviewReader(resultsDir)();
-  const { runs, total } = await listRuns(resultsDir, Infinity);
+  const runs: RunRow[] = [];
+  for (const directory of await listRunDirectories(resultsDir))
+    runs.push(await readRunRow(directory));
+  const total = runs.length;
   if (total + overview.results.length === 0 || findKindsWithPage(resultsDir).length > 0) {
     throw usageError({
       code: 'GONG-E295',

@@ -16,6 +16,8 @@ const TIME_TICK_STEPS_SECONDS = [
 /** One of the stacked charts. Its x axis is the time of the run in seconds. */
 export interface TimeChart {
   readonly title: string;
+  /** Whether the chart stays hidden until the reader expands it. */
+  readonly isFolded?: boolean;
   readonly legend: readonly Node[];
   readonly height: number;
   readonly options: Omit<uPlot.Options, 'width' | 'height'>;

@@ -12,7 +12,10 @@ export interface PageData {
   readonly explanation: string;
   /** For a run in progress: the link that turns automatic reloading on or off. */
   readonly following?: { readonly text: string; readonly href: string };
-  /** Lines that describe the run's setup and totals. */
+  /** The warning of a planted bug. */
+  readonly warning?: string;
+  readonly figures: readonly KeyFigure[];
+  /** Lines that describe the run's setup. */
   readonly facts: readonly string[];
   /** The first diagnosis is the subject of the headline and of the first timeline. */
   readonly diagnoses: readonly DiagnosisBox[];
@@ -41,7 +44,7 @@ export interface SideBySideData {
   readonly settings: Table;
 }
 
-export interface SideBySideRun extends Pick<PageData, 'headline' | 'tone' | 'facts'> {
+export interface SideBySideRun extends Pick<PageData, 'headline' | 'tone' | 'warning' | 'facts'> {
   readonly name: string;
   readonly href: string;
   /** Times count from the run's first operation. */
@@ -55,14 +58,23 @@ export const SEVERITY_SYMBOLS: Readonly<Record<VerdictSeverity, string>> = {
   doubt: '?',
 };
 
+/** One tile, such as `620` with the label `ok/s`. */
+export interface KeyFigure {
+  readonly label: string;
+  readonly value: string;
+  readonly note?: string;
+}
+
 export interface DiagnosisBox {
   readonly title: string;
   readonly summary: string;
   readonly tone: VerdictSeverity;
   readonly counts: string;
-  readonly explanation: string;
+  /** Null if the summary contains it. */
+  readonly explanation: string | null;
   /** The cells of each operation, and its line in `history.jsonl`. */
   readonly operations: readonly { readonly cells: readonly string[]; readonly line: number }[];
+  /** The facts that the summary does not state. */
   readonly facts: readonly string[];
   readonly faults: readonly { readonly number: number; readonly text: string }[];
   readonly typicalCause: string | null;

@@ -10,33 +10,47 @@ export function renderLeadingDiagnosis({ diagnoses: [first] }: PageData): DomChi
   return createHtmlElement('p', { class: 'lead' }, title, `${first.summary}.`);
 }
 
-/** Renders every diagnosis, and folds all but the first. Undefined if the run has no violation. */
+/**
+ * Renders the evidence of the first diagnosis, whose statement is in the header, and then the other
+ * diagnoses, folded. Undefined if the run has no violation.
+ */
 export function renderDiagnoses(page: PageData): HTMLElement | undefined {
   const { diagnoses, commands, violations } = page;
-  if (diagnoses.length === 0) return undefined;
+  const [first, ...others] = diagnoses;
+  if (first === undefined) return undefined;
   const drawn = new Set(violations.flatMap(({ operations }) => operations.map(({ line }) => line)));
-  const boxes = diagnoses.map((diagnosis, i) => {
-    const { tone, title, counts } = diagnosis;
-    const heading = [
-      createHtmlElement('strong', {}, title),
-      createHtmlElement('span', { class: 'fact' }, ` ${counts}`),
-    ];
+  const isInTimeline = violations[0]?.explanation === first.explanation;
+  const boxes = others.map((diagnosis) => {
+    const { tone, title, summary } = diagnosis;
     return createHtmlElement(
       'details',
-      { class: `finding ${tone}`, open: i === 0 ? '' : undefined },
-      createHtmlElement('summary', {}, renderSeveritySymbol(tone), ...heading),
-      renderEvidence(diagnosis, drawn, i === 0 ? commands[0]?.command : undefined),
+      { class: `finding ${tone}` },
+      createHtmlElement(
+        'summary',
+        {},
+        renderSeveritySymbol(tone),
+        createHtmlElement('strong', {}, title),
+        createHtmlElement('span', { class: 'fact' }, ` ${diagnosis.counts}`),
+      ),
+      createHtmlElement('p', {}, `${summary}.`),
+      renderEvidence(diagnosis, drawn),
     );
   });
-  return createTitledSection('diagnosis', 'Diagnosis', ...boxes);
+  const rest = isInTimeline ? { ...first, explanation: null } : first;
+  const evidence = renderEvidence(rest, drawn, { command: commands[0]?.command });
+  return createTitledSection('diagnosis', 'Diagnosis', evidence, ...boxes);
 }
 
-/** @param drawn - the lines of the operations that a timeline contains */
+/**
+ * @param drawn - the lines of the operations that a timeline contains
+ * @param leading - present for the first diagnosis, which has no heading
+ */
 function renderEvidence(
   diagnosis: DiagnosisBox,
   drawn: ReadonlySet<number>,
-  command: string | undefined,
+  leading?: { readonly command: string | undefined },
 ): HTMLElement {
+  const command = leading?.command;
   const { explanation, operations, facts, faults, typicalCause } = diagnosis;
   const items = operations.map(({ cells: [time, node, place = '', description], line }) =>
     createHtmlElement(
@@ -52,7 +66,7 @@ function renderEvidence(
   const rows: readonly (readonly [string, ...DomChild[]])[] = [
     [
       'Example',
-      createHtmlElement('p', {}, `${explanation}.`),
+      explanation === null ? undefined : createHtmlElement('p', {}, `${explanation}.`),
       items.length === 0 ? undefined : createHtmlElement('ul', {}, ...items),
     ],
     ['Observed', renderList(facts)],
@@ -66,13 +80,14 @@ function renderEvidence(
         ? undefined
         : `Not observed, but typical of this pattern: ${typicalCause}.`,
     ],
+    ['Violations', leading && diagnosis.counts],
     ['Replay', command === undefined ? undefined : renderCopyableCommand(command)],
   ];
   return createHtmlElement(
     'dl',
     { class: 'evidence' },
     ...rows.flatMap(([term, ...content]) =>
-      content[0] === undefined
+      content.every((part) => part === undefined)
         ? []
         : [createHtmlElement('dt', {}, term), createHtmlElement('dd', {}, ...content)],
     ),

@@ -10,21 +10,31 @@ const LANE_HEIGHT = 26;
 const AXIS_HEIGHT = 64;
 const FONT_SIZE_PX = 11;
 
-/** Draws one lane per node with its role, term and restarts over time. */
+/** Draws one lane per node with its role, term and restarts; undefined if the nodes only ran. */
 export function createNodeRoleChart({
   lanes,
   logLines = [],
   startNs,
   endNs,
 }: ChartData): TimeChart | undefined {
-  if (lanes.length === 0) return undefined;
+  const hasRoles = lanes.some(({ intervals }) =>
+    intervals.some(({ role }) => role !== 'running' && role !== 'silent'),
+  );
+  // A node is also silent while it starts and stops, which is outside the load.
+  const hasGap = ({ intervals, restartsNs }: NodeRoleTimeline): boolean =>
+    restartsNs.length > 0 ||
+    intervals.some((one) => one.role === 'silent' && one.endNs > startNs && one.startNs < endNs);
+  if (!hasRoles && !lanes.some(hasGap)) return undefined;
+  const roles = hasRoles
+    ? { leader: 'leader (labelled with its term)', follower: 'follower', candidate: 'candidate' }
+    : { follower: 'running' };
   const names = lanes.map(({ node }) => node);
   return {
-    title: 'Nodes and elections',
+    title: hasRoles ? 'Nodes and elections' : 'Nodes',
     legend: [
-      createHtmlElement('span', { class: 'key leader' }, 'leader (labelled with its term)'),
-      createHtmlElement('span', { class: 'key follower' }, 'follower'),
-      createHtmlElement('span', { class: 'key candidate' }, 'candidate'),
+      ...Object.entries(roles).map(([role, text]) =>
+        createHtmlElement('span', { class: `key ${role}` }, text),
+      ),
       createHtmlElement('span', {}, 'empty: no response'),
       createHtmlElement('span', {}, '↻ restarted'),
       ...(logLines.length === 0 ? [] : [createHtmlElement('span', {}, '╹ log line')]),

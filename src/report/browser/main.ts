@@ -4,7 +4,9 @@ import { drawEmbeddedChart } from './svg-chart.ts';
 import type { ChartData, PageData, SideBySideData } from './data.ts';
 import { createHtmlElement, renderList, createTitledSection } from './dom.ts';
 import {
+  renderFacts,
   renderFindingsSection,
+  renderKeyFigures,
   renderVerdictHeader,
   renderVerdictSection,
   renderMessagesSection,
@@ -35,11 +37,16 @@ if (/^#[a-z]+(-\d+)?$/.test(hash) && !hash.startsWith('#line-')) {
   document.querySelector(hash)?.scrollIntoView();
 }
 
+/** The evidence of a violation stands directly below the verdict, before the figures of the run. */
 function renderRunPage(run: PageData): readonly HTMLElement[] {
+  const { explanation, following, diagnoses, violations } = run;
+  const figures = [renderKeyFigures(run), ...renderFacts(run.facts)];
+  const isViolated = diagnoses.length + violations.length > 0;
+  const evidence = [renderVerdictSection(run), renderViolations(run), renderDiagnoses(run)].filter(
+    (part) => part !== undefined,
+  );
   const parts = [
-    renderDiagnoses(run),
-    renderVerdictSection(run),
-    renderViolations(run),
+    isViolated ? createTitledSection('figures', 'Key figures', ...figures) : undefined,
     renderMessagesSection(run),
     renderFindingsSection(run),
     ...renderTimeCharts(run.charts),
@@ -48,10 +55,13 @@ function renderRunPage(run: PageData): readonly HTMLElement[] {
     renderSettings(run),
     renderCommandsAndFileLinks(run),
   ].filter((part) => part !== undefined);
-  const links = parts.map((part) =>
+  const links = [...evidence, ...parts].map((part) =>
     createHtmlElement('a', { href: `#${part.id}` }, part.querySelector('h2')?.textContent ?? ''),
   );
-  const { explanation, following } = run;
+  const nav =
+    parts.length > 1
+      ? createHtmlElement('nav', { 'aria-label': 'Sections of this page' }, ...links)
+      : undefined;
   const reloadLink =
     following &&
     createHtmlElement('p', {}, createHtmlElement('a', { href: following.href }, following.text));
@@ -59,11 +69,16 @@ function renderRunPage(run: PageData): readonly HTMLElement[] {
     renderVerdictHeader(
       run,
       renderLeadingDiagnosis(run),
-      createHtmlElement('p', { class: run.diagnoses.length > 0 ? '' : 'verdict' }, explanation),
+      createHtmlElement('p', { class: diagnoses.length > 0 ? 'fact' : 'verdict' }, explanation),
       reloadLink,
+      ...(isViolated ? [] : figures),
     ),
-    createHtmlElement('nav', { 'aria-label': 'Sections of this page' }, ...links),
-    createHtmlElement('main', {}, ...parts),
+    createHtmlElement(
+      'main',
+      {},
+      ...(isViolated ? [...evidence, nav] : [nav, ...evidence]),
+      ...parts,
+    ),
   ];
 }
 

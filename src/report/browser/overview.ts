@@ -10,14 +10,31 @@ export function renderSeveritySymbol(tone: VerdictSeverity): HTMLElement {
   );
 }
 
-/** Renders the verdict of a run, then `details`, then the facts about the run. */
+/** Renders the verdict of a run, then `details`. */
 export function renderVerdictHeader(
-  { headline, tone, facts }: Pick<PageData, 'headline' | 'tone' | 'facts'>,
+  { headline, tone, warning }: Pick<PageData, 'headline' | 'tone' | 'warning'>,
   ...details: readonly DomChild[]
 ): HTMLElement {
   const title = createHtmlElement('h1', {}, renderSeveritySymbol(tone), headline);
-  const lines = facts.map((fact) => createHtmlElement('p', { class: 'fact' }, fact));
-  return createHtmlElement('header', { class: tone }, title, ...details, ...lines);
+  const planted = warning === undefined ? [] : renderFacts([warning]);
+  return createHtmlElement('header', { class: tone }, title, ...planted, ...details);
+}
+
+export function renderFacts(facts: readonly string[]): readonly HTMLElement[] {
+  return facts.map((fact) => createHtmlElement('p', { class: 'fact' }, fact));
+}
+
+export function renderKeyFigures({ figures }: PageData): DomChild {
+  if (figures.length === 0) return undefined;
+  const tiles = figures.map(({ label, value, note = '' }) =>
+    createHtmlElement(
+      'div',
+      {},
+      createHtmlElement('dt', {}, label),
+      createHtmlElement('dd', {}, createHtmlElement('strong', {}, value), ` ${note}`),
+    ),
+  );
+  return createHtmlElement('dl', { class: 'tiles' }, ...tiles);
 }
 
 export function renderVerdictSection({ verdictSection }: PageData): HTMLElement | undefined {

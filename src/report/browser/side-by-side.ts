@@ -1,6 +1,6 @@
 import type { SideBySideData } from './data.ts';
 import { createHtmlElement, createTitledSection } from './dom.ts';
-import { renderVerdictHeader } from './overview.ts';
+import { renderFacts, renderVerdictHeader } from './overview.ts';
 import { renderTable } from './tables.ts';
 import { type ChartedRun, SyncedTimeCharts } from './time-axis.ts';
 
@@ -14,6 +14,7 @@ export function renderSideBySide({
     renderVerdictHeader(
       run,
       createHtmlElement('p', {}, createHtmlElement('a', { href: run.href }, run.name)),
+      ...renderFacts(run.facts),
     ),
   );
   const charted = runs.flatMap(({ name, charts }): readonly ChartedRun[] =>

@@ -97,7 +97,8 @@ export function renderSettings({ settings }: PageData): HTMLElement | undefined 
   );
 }
 
-export function renderCommandsAndFileLinks({ commands, files }: PageData): HTMLElement {
+export function renderCommandsAndFileLinks({ commands, files }: PageData): HTMLElement | undefined {
+  if (commands.length + files.length === 0) return undefined;
   const list = commands.map(({ about, command }) =>
     createHtmlElement(
       'div',

@@ -16,7 +16,7 @@ export function throughputChart(
 ): TimeChart | undefined {
   const { throughput, unavailable } = charts;
   const { widthNs, first, counts } = throughput;
-  if (counts.ok.length === 0) return undefined;
+  if (counts.ok.length < 2) return undefined;
   const perSecond = (some: readonly number[]): number[] =>
     some.map((count) => count / (widthNs / 1e9));
   const limits = all.flatMap((one) => selectThresholds(one, 'throughput'));

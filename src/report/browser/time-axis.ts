@@ -13,6 +13,7 @@ import type { TimeChart } from './axes.ts';
 
 const LABEL_ROW_HEIGHT_PX = 24;
 const LABEL_WIDTH_PX_MIN = 26;
+const NAMED_LABEL_WIDTH_PX_MIN = 70;
 
 export interface ChartedRun {
   /** The label of the run's charts on a page with several runs. */
@@ -98,19 +99,25 @@ export class SyncedTimeCharts {
       reading: createHtmlElement('output', { class: 'reading' }),
     };
     if (name === undefined && strip !== undefined) this.element.append(strip.element);
-    this.element.append(
-      createHtmlElement('h3', {}, title),
+    const frame = createHtmlElement(
+      chart.isFolded === true ? 'details' : 'div',
+      {},
+      createHtmlElement(chart.isFolded === true ? 'summary' : 'h3', {}, title),
       createHtmlElement('p', { class: 'legend' }, ...chart.legend),
+      name === undefined ? undefined : strip?.element,
+      slot.box,
+      slot.reading,
     );
-    if (name !== undefined && strip !== undefined) this.element.append(strip.element);
-    this.element.append(slot.box, slot.reading);
+    this.element.append(frame);
     const drawBackground = (plot: uPlot): void => {
       drawFaultBands(plot, charts.faults);
       if (charts.violationNs !== undefined) drawViolationMark(plot, charts.violationNs);
       strip?.positionLabels(plot);
     };
-    // The width is known only after the element is attached to the page.
-    requestAnimationFrame(() => this.#drawChart({ ...chart, title }, slot, drawBackground));
+    const draw = (): void => this.#drawChart({ ...chart, title }, slot, drawBackground);
+    // The width is known only after the element is attached to the page, and expanded.
+    if (chart.isFolded === true) frame.addEventListener('toggle', draw, { once: true });
+    else requestAnimationFrame(draw);
   }
 
   #drawChart(
@@ -145,8 +152,9 @@ export class SyncedTimeCharts {
         .toReversed()
         .join(' against ')}`,
     );
+    const { min, max } = this.#plots[0]?.scales['x'] ?? {};
     this.#plots.push(plot);
-    plot.setScale('x', { min: this.#whole[0], max: this.#whole[1] });
+    plot.setScale('x', { min: min ?? this.#whole[0], max: max ?? this.#whole[1] });
     plot.over.addEventListener('dblclick', () => this.#setTimeRange(...this.#whole));
     new ResizeObserver(() => {
       const { clientWidth } = box;
@@ -213,6 +221,10 @@ function drawFaultBands(plot: uPlot, faults: readonly ChartFaultBand[]): void {
   ctx.restore();
 }
 
+function formatFaultLabel({ number, name, victims }: ChartFaultBand): string {
+  return `${number} ${name}${victims.length === 0 ? '' : ` on ${victims.join(', ')}`}`;
+}
+
 /** The row of fault labels above the charts. Each label links to the fault's details. */
 class FaultLabelRow {
   readonly element: HTMLElement;
@@ -222,14 +234,12 @@ class FaultLabelRow {
   constructor(faults: readonly ChartFaultBand[], hasDetails: boolean) {
     this.#links = new Map(
       faults.map((fault) => {
-        const { number, name, victims } = fault;
-        const on = victims.length === 0 ? '' : ` on ${victims.join(', ')}`;
-        const text = `${number} ${name}${on}`;
+        const text = formatFaultLabel(fault);
         return [
           fault,
           createHtmlElement(
             'a',
-            { href: hasDetails ? `#fault-${number}` : undefined, title: `fault ${text}` },
+            { href: hasDetails ? `#fault-${fault.number}` : undefined, title: `fault ${text}` },
             text,
           ),
         ];
@@ -249,7 +259,8 @@ class FaultLabelRow {
     const offset = plot.bbox.left / devicePixelRatio;
     const width = plot.bbox.width / devicePixelRatio;
     const rows: number[] = [];
-    for (const [{ startNs, healNs }, link] of this.#links) {
+    for (const [fault, link] of this.#links) {
+      const { number, startNs, healNs } = fault;
       const from = Math.max(0, plot.valToPos(startNs / 1e9, 'x'));
       const to = Math.min(width, plot.valToPos(healNs / 1e9, 'x'));
       link.hidden = to <= 0 || from >= width;
@@ -258,6 +269,8 @@ class FaultLabelRow {
       const free = rows.findIndex((end) => end <= from);
       const row = free < 0 ? rows.length : free;
       rows[row] = from + size;
+      // A narrow label keeps the number, by which the list of faults explains it.
+      link.textContent = size < NAMED_LABEL_WIDTH_PX_MIN ? String(number) : formatFaultLabel(fault);
       link.style.left = `${offset + Math.min(from, width - size)}px`;
       link.style.width = `${size}px`;
       link.style.top = `${row * LABEL_ROW_HEIGHT_PX}px`;

@@ -23,6 +23,7 @@ export function createLinkTrafficChart(charts: ChartData): TimeChart | undefined
   const names = links.map(({ name }) => name);
   return {
     title: 'Traffic between nodes',
+    isFolded: true,
     legend: legend.map((text) => createHtmlElement('span', {}, text)),
     ...layOutLanes(charts, 'link', names, (plot) => drawTraffic(plot, traffic, rateMax)),
     onCursor: (plot) => describeTrafficAtCursor(plot, traffic),

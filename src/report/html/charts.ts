@@ -38,7 +38,7 @@ export function buildChartData(
   const drawn = cells.toChartData();
   const { throughput } = drawn;
   const startNs = throughput.first * throughput.widthNs;
-  const endNs = startNs + throughput.counts.ok.length * throughput.widthNs;
+  const { endNs } = cells;
   const isCounted = statistics !== undefined && statistics.endNs > statistics.startNs;
   return {
     ...drawn,

@@ -5,6 +5,7 @@ import {
   describeDiagnosisFaults,
   formatDiagnosisCounts,
   formatOperationCells,
+  listFurtherFacts,
 } from '../text/diagnosis.ts';
 import { truncateAndSanitize } from './texts.ts';
 
@@ -17,12 +18,14 @@ export function buildDiagnosisBoxes(record: LoadedRunDirectory): readonly Diagno
     summary: clean(diagnosis.summary),
     tone: diagnosis.isExcused && !failsByCovered ? 'doubt' : 'bad',
     counts: formatDiagnosisCounts(diagnosis, record),
-    explanation: clean(diagnosis.explanation),
+    explanation: diagnosis.summary.includes(diagnosis.explanation)
+      ? null
+      : clean(diagnosis.explanation),
     operations: diagnosis.operations.map((operation) => ({
       cells: formatOperationCells(operation).map(clean),
       line: operation.line,
     })),
-    facts: diagnosis.facts.map(clean),
+    facts: listFurtherFacts(diagnosis).map(clean),
     faults: describeDiagnosisFaults(diagnosis, record),
     typicalCause: diagnosis.typicalCause,
   }));

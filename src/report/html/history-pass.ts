@@ -14,6 +14,13 @@ import {
 const CONTEXT_OPERATIONS_MAX = 6_000;
 const CONTEXT_OPS_PER_TIMELINE_MAX = 200;
 
+interface RunClients {
+  /** The number of clients, as the manifest has it. */
+  readonly concurrency: unknown;
+  /** Infinity if the run had no final reads. */
+  readonly finalReadsNs: number;
+}
+
 export interface HistoryScanResult {
   readonly cells: TimeLatencyHistogram;
   readonly violations: readonly ViolationTimelineData[];
@@ -25,15 +32,16 @@ export interface HistoryScanResult {
 export async function readHistoryForPage(
   history: string | undefined,
   subjects: readonly TimelineSubject[],
-  nameClient: ClientNamer,
+  { concurrency, finalReadsNs }: RunClients,
 ): Promise<HistoryScanResult> {
+  const nameClient = makeClientNamer({ concurrency, finalReadsNs });
   const othersMax = Math.min(
     CONTEXT_OPS_PER_TIMELINE_MAX,
     Math.ceil(CONTEXT_OPERATIONS_MAX / Math.max(1, subjects.length)),
   );
   const collectors = subjects.map((subject) => new NearbyOperationCollector(subject, othersMax));
   const collectorsByKey = Map.groupBy(collectors, (_, i) => subjects[i]?.key);
-  const cells = new TimeLatencyHistogram();
+  const cells = new TimeLatencyHistogram(finalReadsNs);
   const faults: FaultSpan[] = [];
   const pending = new Map<number, HistoryEvent>();
   const recordEvent = (event: HistoryEvent): void => {
@@ -64,7 +72,7 @@ export async function readHistoryForPage(
  * Names the client behind a process id. After an operation with unknown outcome, a client adds the
  * number of clients to its id.
  */
-export function makeClientNamer(concurrency: unknown, finalReadsNs: number): ClientNamer {
+function makeClientNamer({ concurrency, finalReadsNs }: RunClients): ClientNamer {
   return ({ process, time, node }) => {
     if (time >= finalReadsNs) return `final reads ${node ?? ''}`.trim();
     if (typeof process !== 'number' || typeof concurrency !== 'number') return `process ${process}`;

@@ -32,6 +32,12 @@ export class TimeLatencyHistogram {
   #first: number | undefined;
   #last = 0;
   #total = 0;
+  /** The final reads are no part of the load, and would dwarf it in the throughput. */
+  readonly #loadEndNs: number;
+
+  constructor(loadEndNs: number = Infinity) {
+    this.#loadEndNs = loadEndNs;
+  }
 
   recordOperation(invoke: HistoryEvent, completion: HistoryEvent): void {
     const outcome = OPERATION_OUTCOMES.findIndex((one) => one === completion.type);
@@ -53,6 +59,11 @@ export class TimeLatencyHistogram {
     }
     const cell = encodeBucketKey(time, latencyBucketIndex(latencyNs), kind);
     this.#cells.set(cell, (this.#cells.get(cell) ?? 0) + 1);
+  }
+
+  /** The end of the last interval that has an operation. */
+  get endNs(): number {
+    return (this.#last + 1) * this.#widthNs;
   }
 
   get isEmpty(): boolean {
@@ -108,14 +119,19 @@ export class TimeLatencyHistogram {
     // Throughput uses wider intervals, which would otherwise hold too few operations.
     const step = 4;
     const start = Math.floor(first / step);
-    const length = Math.floor(this.#last / step) - start + 1;
+    // The interval in which the load ends contains final reads too.
+    const end = Math.min(
+      Math.floor(this.#last / step) + 1,
+      Math.floor(this.#loadEndNs / this.#widthNs / step),
+    );
+    const length = Math.max(0, end - start);
     const empty = (): number[] => Array.from({ length }, () => 0);
     const counts = { ok: empty(), fail: empty(), info: empty() };
     for (const [cell, count] of this.#cells) {
       const { time, kind } = decodeBucketKey(cell);
       const of = counts[OPERATION_OUTCOMES[kind % OPERATION_OUTCOMES.length] ?? 'ok'];
       const at = Math.floor(time / step) - start;
-      of[at] = (of[at] ?? 0) + count;
+      if (at < length) of[at] = (of[at] ?? 0) + count;
     }
     return { widthNs: this.#widthNs * step, first: start, counts };
   }

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { VerdictSeverity } from '../browser/chart-data.ts';
 import type { SuggestedCommand, PageData, SettingsTableRow, Table } from '../browser/data.ts';
-import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
+import { formatDuration } from '../../lib/duration.ts';
 import { runHeadline } from '../cluster-findings.ts';
 import {
   formatRunCommand,
@@ -18,9 +18,10 @@ import { readClusterLogForPage } from './cluster-pass.ts';
 import { buildDiagnosisBoxes } from './diagnoses.ts';
 import { readNodeLogsForPage } from './node-logs.ts';
 import { listTimelineSubjects, SHOWN_KEYS_MAX } from './timeline-subjects.ts';
+import { listKeyFigures } from './key-figures.ts';
 import { buildChartData } from './charts.ts';
 import { buildNonVerdictFindings } from './findings.ts';
-import { makeClientNamer, readHistoryForPage } from './history-pass.ts';
+import { readHistoryForPage } from './history-pass.ts';
 import { buildStaleReadsSection } from './stale-reads.ts';
 import { truncateAndSanitize } from './texts.ts';
 import type { Json } from '../../../checker/index.ts';
@@ -49,8 +50,8 @@ export async function buildPageData(
   const { verdict, paths, historyBytes, manifest } = record;
   const history = historyBytes === undefined ? undefined : paths.history;
   const cluster = await readClusterLogForPage(paths.cluster);
-  const nameClient = makeClientNamer(manifest?.config['concurrency'], cluster.finalReadsNs);
-  const pass = await readHistoryForPage(history, listTimelineSubjects(record), nameClient);
+  const clients = { concurrency: manifest?.config['concurrency'], ...cluster };
+  const pass = await readHistoryForPage(history, listTimelineSubjects(record), clients);
   const { violations, problem } = pass;
   const { staleness } = await cachedRunStaleness(record);
   const diagram = await renderMessageDiagram(paths, verdict);
@@ -65,11 +66,14 @@ export async function buildPageData(
     verdict && viewVerdict(verdict).describeForPage(record),
     describeRunExit(record),
   ];
+  const warning = manifest && describeSubject(manifest).warning;
   const data: PageData = {
     title: `${truncateAndSanitize(verdictText)}: Gong`,
     headline: truncateAndSanitize(verdictText),
     tone: verdictSeverityOf(record),
     explanation: shown ? `${shown.sentence} (${exit}).` : `The history was not checked: ${exit}.`,
+    ...(warning !== undefined && { warning: truncateAndSanitize(warning) }),
+    figures: listKeyFigures(record),
     facts: formatRunHeaderFacts(record),
     diagnoses: buildDiagnosisBoxes(record),
     ...(shown?.section && { verdictSection: shown.section }),
@@ -115,24 +119,15 @@ function formatRunHeaderFacts({ manifest, statistics }: LoadedRunDirectory): rea
   const facts: string[] = [];
   if (manifest !== undefined) {
     const { workload, config, startedAt, gong } = manifest;
-    const { warning, line } = describeSubject(manifest);
-    if (warning !== undefined) facts.push(warning);
+    const { line } = describeSubject(manifest);
     facts.push(
       `${workload} on ${describeNodes(manifest)} for ${formatManifestOptionValue(config, 'duration')}, ` +
         `reads ${formatManifestOptionValue(config, 'readMode')}, ${formatFaultsAndSettings(manifest)}`,
       `${line}, started ${startedAt}, Gong ${gong}`,
     );
   }
-  if (statistics !== undefined) {
-    const { operations, okPerSecond, unavailability } = statistics;
-    facts.push(
-      `${operations.ok} ok, ${operations.fail} failed, ${operations.info} with unknown ` +
-        `outcome; ${Math.round(okPerSecond)} ok/s; longest unavailability ` +
-        `${formatDuration(unavailability.durationNs)}, from ` +
-        formatTimeSinceStart(unavailability.startNs),
-      ...describeOptionalCounts(statistics).map(({ label, text }) => `${label}: ${text}`),
-    );
-  }
+  const counts = statistics === undefined ? [] : describeOptionalCounts(statistics);
+  facts.push(...counts.map(({ label, text }) => `${label}: ${text}`));
   return facts.map((fact) => truncateAndSanitize(fact, 1_000));
 }
 

@@ -9,13 +9,13 @@ import {
   toTableCell,
 } from '../result-page.ts';
 import type { Chart, VerdictSeverity } from '../browser/chart-data.ts';
-import { SEVERITY_SYMBOLS } from '../browser/data.ts';
+import { type KeyFigure, SEVERITY_SYMBOLS } from '../browser/data.ts';
 import { escapedHtml, SafeHtml } from './html.ts';
 import { renderHtmlPage } from './shell.ts';
 
 /** Renders a self-contained page with a header, links to its sections, and the sections. */
 export async function renderResultPage(page: ResultPage): Promise<string> {
-  const { headline, tone, summary, facts = [] } = page;
+  const { headline, tone, summary, figures = [], facts = [] } = page;
   const sections = page.sections
     .map((section) => ({ ...section, content: section.content.map(renderBlock) }))
     .filter(({ content }) => content.some((one) => one !== undefined));
@@ -23,6 +23,7 @@ export async function renderResultPage(page: ResultPage): Promise<string> {
   const body = escapedHtml`<header class="${tone}">
 <h1>${tone && renderSymbol(tone)}${headline}</h1>
 ${summary === undefined ? '' : escapedHtml`<p class="verdict">${summary}</p>`}
+${renderKeyFigures(figures)}
 ${facts.map((fact) => (fact === undefined ? '' : escapedHtml`<p class="fact">${fact}</p>`))}
 </header>
 ${links.length > 1 ? escapedHtml`<nav aria-label="Sections of this page">${links}</nav>` : ''}
@@ -30,6 +31,15 @@ ${links.length > 1 ? escapedHtml`<nav aria-label="Sections of this page">${links
   // The bundle is large, so it is loaded only when a page is rendered.
   const { cachedPageBundle } = await import('./bundle.ts');
   return renderHtmlPage({ title: `${headline}: Gong`, ...(await cachedPageBundle()), body });
+}
+
+export function renderKeyFigures(figures: readonly KeyFigure[]): SafeHtml | undefined {
+  if (figures.length === 0) return undefined;
+  const tiles = figures.map(
+    ({ label, value, note }) =>
+      escapedHtml`<div><dt>${label}</dt><dd><strong>${value}</strong> ${note}</dd></div>`,
+  );
+  return escapedHtml`<dl class="tiles">${tiles}</dl>`;
 }
 
 function renderSection({ id, title, content }: PageSection): SafeHtml {

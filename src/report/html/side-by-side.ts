@@ -32,10 +32,18 @@ export async function sideBySidePage(runs: readonly NamedRun[]): Promise<string>
   const data: SideBySideData = {
     title: `${names.join(' and ')}: Gong`,
     runs: pages.map((page, i): SideBySideRun => {
-      const { headline, tone, facts, charts } = page;
+      const { headline, tone, warning, facts, charts } = page;
       const [name = '', href = ''] = [names[i], runs[i]?.href];
       const drawn = charts && unifyFunctionIndexes(functions, shiftToFirstOperation(charts));
-      return { name, href, headline, tone, facts, charts: drawn };
+      return {
+        name,
+        href,
+        headline,
+        tone,
+        ...(warning !== undefined && { warning }),
+        facts,
+        charts: drawn,
+      };
     }),
     figures: buildComparisonTable('Statistics', names, figures),
     settings: diffSettings(names, pages),
