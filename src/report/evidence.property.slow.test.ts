@@ -23,7 +23,7 @@ import { CounterexampleHistory } from './failure/minimal-history.ts';
 import { buildTimeline } from './failure/timeline.ts';
 import { junitXml } from './junit.ts';
 import { truncate } from './markdown.ts';
-import { makeClientNamer, readHistoryForPage } from './html/history-pass.ts';
+import { readHistoryForPage } from './html/history-pass.ts';
 import { listTimelineSubjects } from './html/timeline-subjects.ts';
 import type { LoadedRunDirectory } from './record.ts';
 import { summaryMarkdown } from './summary.ts';
@@ -291,14 +291,14 @@ function checkRow(row: string, facts: ExplanationOracle): void {
 
 async function checkPage(verdict: JudgeVerdict, facts: ExplanationOracle): Promise<void> {
   const subjects = listTimelineSubjects({ verdict, outcome: undefined });
-  const { violations } = await readHistoryForPage(
-    paths.history,
-    subjects,
-    makeClientNamer(undefined, Infinity),
-  );
+  const { violations } = await readHistoryForPage(paths.history, subjects, {
+    concurrency: undefined,
+    finalReadsNs: Infinity,
+  });
   for (const violation of violations) {
     const lastShown = Math.max(...violation.operations.map(({ begin, end }) => end ?? begin));
-    for (const { operation, caption } of layoutTimeline(violation, 1).bars) {
+    const { bars } = layoutTimeline(violation, { step: 1, detail: 'key' });
+    for (const { operation, caption, isKeyOperation } of bars) {
       if (operation.line < 0) continue;
       const recorded = facts.operationAtLine(operation.line);
       const { begin, end } = recorded;
@@ -316,8 +316,9 @@ async function checkPage(verdict: JudgeVerdict, facts: ExplanationOracle): Promi
         const { fault } = value as { readonly fault?: number };
         return fault === undefined ? f : `fault ${fault + 1}`;
       });
-      expect(caption.replaceAll(' (affected)', '').split(' · ').slice(1)).toEqual(
-        faults.slice(0, 2),
+      const parts = caption.replaceAll(' (affected)', '').split(' · ');
+      expect(parts.filter((part) => part !== '' && part !== operation.node)).toEqual(
+        isKeyOperation ? faults.slice(0, 2) : [],
       );
     }
   }

@@ -19,6 +19,8 @@ export interface ResultPage {
   readonly figures?: readonly KeyFigure[];
   /** Lines in small print that describe the setup. */
   readonly facts?: readonly Markup[];
+  /** The evidence of the headline. Only HTML shows it, before the links to the sections. */
+  readonly lead?: readonly Block[] | undefined;
   /** A section without content is omitted. */
   readonly sections: readonly PageSection[];
 }

@@ -1,4 +1,5 @@
 import { toKnownExitCode } from '../lib/exit-codes.ts';
+import type { Diagnosis } from '../results/diagnosis.ts';
 import { describeNodes } from '../results/manifest.ts';
 import { workloadSubdirectory } from '../results/workloads.ts';
 import { listCheckResults } from './check-results.ts';
@@ -6,7 +7,7 @@ import { formatFaultsAndSettings, formatRunCommand } from './command-line.ts';
 import { exitOfWorkload } from './deciding-workload.ts';
 import { renderCharts, renderLink } from './html/result-page.ts';
 import type { LoadedRunDirectory } from './record.ts';
-import type { Block, Cell, ResultPage } from './result-page.ts';
+import type { Block, Cell, Markup, ResultPage } from './result-page.ts';
 import { describeDiagnosis } from './text/diagnosis.ts';
 import { toneOfExit } from './text/exit.ts';
 import { describeFault } from './text/faults.ts';
@@ -17,10 +18,15 @@ import { describeSubject } from './subject-facts.ts';
 
 const LISTED_ITEMS_MAX = 100;
 
-/** Builds `report.html` and `summary.md` of a run of several workloads, which lead to their reports. */
+/**
+ * Builds `report.html` and `summary.md` of a run of several workloads, which lead to their reports.
+ *
+ * @param leading - a diagnosis with its timeline, which the page shows first
+ */
 export function buildWorkloadsPage(
   record: LoadedRunDirectory,
   workloads: readonly WorkloadResults[],
+  leading?: { readonly name: string; readonly diagnosis: Diagnosis; readonly timeline: Markup },
 ): ResultPage {
   const { manifest, outcome, faults, missing } = record;
   const list = (items: readonly string[]): Block[] => [
@@ -37,18 +43,27 @@ export function buildWorkloadsPage(
     ];
   });
   const columns = ['workload', 'result', 'verdict', 'operations'].map((title) => ({ title }));
+  const tone = toneOfExit(toKnownExitCode(outcome?.exit ?? null));
   const subject = manifest && describeSubject(manifest);
   const commands: Block[] = manifest
     ? [{ type: 'command', command: formatRunCommand(manifest) }]
     : [];
   return {
     headline: `${formatWorkloadsHeadline(workloads)} (${describeRunExit(record)})`,
-    tone: toneOfExit(toKnownExitCode(outcome?.exit ?? null)),
+    tone,
     summary: subject?.warning,
     facts: [
       manifest &&
         `${workloads.length} workloads on ${describeNodes(manifest)}, ${formatFaultsAndSettings(manifest)}.`,
       subject?.line,
+    ],
+    lead: leading && [
+      {
+        type: 'finding',
+        tone,
+        title: `${leading.name}: ${leading.diagnosis.title}`,
+        content: [leading.diagnosis.summary, leading.timeline],
+      },
     ],
     sections: [
       {
@@ -61,7 +76,11 @@ export function buildWorkloadsPage(
         title: 'Timeline',
         content: [renderCharts([buildWorkloadsTimeline(workloads, faults)])],
       },
-      { id: 'problems', title: 'Problems', content: list(listProblems(workloads)) },
+      {
+        id: 'problems',
+        title: 'Problems',
+        content: list(listProblems(workloads, leading?.diagnosis)),
+      },
       { id: 'faults', title: 'Faults', content: list(faults.map(describeFault)) },
       { id: 'reproduce', title: 'Reproduce', content: commands },
       { id: 'missing', title: 'Missing data', content: list(missing) },
@@ -70,12 +89,17 @@ export function buildWorkloadsPage(
 }
 
 /** Lists each problem once, with the workloads that have it. */
-function listProblems(workloads: readonly WorkloadResults[]): readonly string[] {
+function listProblems(
+  workloads: readonly WorkloadResults[],
+  shown: Diagnosis | undefined,
+): readonly string[] {
   const problems = workloads.flatMap((one) => {
     const others = listCheckResults(one)
       .filter(({ status, suite }) => suite !== 'history' && status !== 'passed')
       .map(({ line, sentence }) => line ?? sentence);
-    const diagnoses = (one.outcome?.diagnoses ?? []).map((each) => describeDiagnosis(each));
+    const diagnoses = (one.outcome?.diagnoses ?? [])
+      .filter((each) => each !== shown)
+      .map((each) => describeDiagnosis(each));
     return [...new Set([...diagnoses, ...others])].map((text) => ({ name: one.name, text }));
   });
   return Array.from(

@@ -8,7 +8,14 @@ import type { NonLinearizableKeyReport, ReportedOperation } from './verdict.ts';
 export type ReportedExplanation = ExplanationOf<ReportedOperation>;
 
 /** An operation in `verdict.failures[].trace`. */
-export type TracedOperation = Pick<ReportedOperation, 'id' | 'line'> & { readonly label: string };
+export interface TracedOperation extends Pick<
+  ReportedOperation,
+  'id' | 'line' | 'process' | 'processName'
+> {
+  readonly label: string;
+  /** The position of the completion; null if the outcome is unknown. */
+  readonly returnIndex: number | null;
+}
 
 /** The states for a timeline, stored as `verdict.failures[].trace`. */
 export type ReportedTrace = StateTrace<TracedOperation>;

@@ -26,8 +26,17 @@ export function toReportedTrace(
   report: Reporter,
 ): ReportedTrace {
   const shorten = <Step extends { readonly operation: Operation }>(step: Step) => {
-    const { id, line, description, label = description } = report(step.operation);
-    return { ...step, operation: { id, line, label } };
+    const {
+      id,
+      line,
+      process,
+      processName,
+      description,
+      label = description,
+    } = report(step.operation);
+    const returnIndex = Number.isFinite(step.operation.return) ? step.operation.return : null;
+    const name = processName === undefined ? {} : { processName };
+    return { ...step, operation: { id, line, process, ...name, label, returnIndex } };
   };
   return { start, order: order.map(shorten), next: next.map(shorten) };
 }

@@ -105,7 +105,7 @@ export function addCheckCommand(
     )
     .option(
       '--explain',
-      'write explain.md with timelines of the violations, or with the transaction anomalies',
+      'write explain.md with the evidence, and explain.html with timelines and states',
     )
     .option('--explain-dir <dir>', 'like --explain, but write into this directory');
   addInputOptions(check, names)

@@ -7,6 +7,7 @@ import {
   type ExplanationFileOptions,
   writeFailureDirectory,
 } from '../../report/failure/files.ts';
+import { type CheckedHistory, renderCheckPage } from '../../report/html/check-page.ts';
 import { isolationMarkdown } from '../../report/isolation/documents.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
@@ -37,6 +38,23 @@ export async function writeCheckExplanation(
   }
   const source = isRun ? paths.history : history;
   return writeHistoryExplanation(source, verdict, { ...options, directory: directory ?? '.' });
+}
+
+/**
+ * Writes the page with the timelines beside the Markdown file of an explanation.
+ *
+ * @returns the path of the page; undefined if the verdict has no failed keys
+ * @throws UserError (`infrastructure`, GONG-E041)
+ */
+export async function writeCheckPage(
+  markdown: string,
+  verdict: JudgeVerdict,
+  history: CheckedHistory,
+): Promise<string | undefined> {
+  if (verdict.failures.length === 0) return undefined;
+  const file = markdown.replace(/\.md$/, '.html');
+  await writeAtomically(file, await renderCheckPage(verdict, history));
+  return file;
 }
 
 export async function writeIsolationExplanation(

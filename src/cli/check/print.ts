@@ -136,7 +136,7 @@ function wantsExplanation({ explain, explainDir }: PrintFlags): boolean {
 /** Writes the explanation. An error here cannot affect the printed verdict. */
 async function writeExplanation(
   flags: PrintFlags,
-  { file, path, stem, limits: { signal } }: CheckedFileContext,
+  { file, path, stem, manifest, limits: { signal } }: CheckedFileContext,
   byModel: Pick<ModelVerdictResult, 'verdict' | 'reading'> | undefined,
   isolation?: IsolationResult,
 ): Promise<ExitCode> {
@@ -151,9 +151,11 @@ async function writeExplanation(
       const markdown =
         byModel && (await explain.writeCheckExplanation(file, byModel.verdict, ofModel));
       // The model check writes the minimal history and timeline; only its Markdown is replaced.
-      return isolation === undefined
-        ? markdown
-        : explain.writeIsolationExplanation(isolation, options);
+      if (isolation !== undefined) return explain.writeIsolationExplanation(isolation, options);
+      if (byModel === undefined || markdown === undefined) return undefined;
+      const history = { name: file, plantedBug: manifest?.plantedBug };
+      const page = await explain.writeCheckPage(markdown, byModel.verdict, history);
+      return page === undefined ? markdown : `${markdown} and ${page}`;
     };
     const written = await unlessAborted(write(), limit);
     if (written !== undefined) process.stderr.write(`explanation written to ${written}\n`);

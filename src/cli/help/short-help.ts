@@ -81,7 +81,7 @@ export const SHORT_HELP: Readonly<Record<string, ShortHelp>> = {
       '--model': 'model to check against, or a model file',
       '--isolation': 'isolation level that transactions must satisfy',
       '--budget': 'time and memory limit per file',
-      '--explain': 'write explain.md, which shows the violations',
+      '--explain': 'write explain.md and explain.html',
       '--format': 'input format, if it is not detected',
       '--mapping': "map the input's field names to Gong's",
       '--initial': 'initial state of the objects, as JSON or unknown',

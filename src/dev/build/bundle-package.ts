@@ -137,7 +137,7 @@ async function writeCheckScript(
     write: false,
     metafile: true,
     logLevel: 'warning',
-    plugins: [rewriteFileUrlsPlugin(options, entries)],
+    plugins: [inlineReportScriptPlugin(), rewriteFileUrlsPlugin(options, entries)],
   });
   // ASCII decodes faster. esbuild leaves other characters in comments and regular expressions.
   const code = outputFiles

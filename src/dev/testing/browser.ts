@@ -27,7 +27,8 @@ export async function openPage(browser: Browser, url: string): Promise<BrowserPa
   page.on('console', (message) => problems.push(`${message.type()}: ${message.text()}`));
   page.on('pageerror', ({ message }) => problems.push(message));
   page.on('request', (request) => {
-    if (!request.url().startsWith(url)) problems.push(`requested ${request.url()}`);
+    if (!request.url().startsWith(url.replace(/#.*/, '')))
+      problems.push(`requested ${request.url()}`);
   });
   await page.goto(url);
   await waitForCharts(page);

@@ -28,7 +28,7 @@ test('a row starts with the verdict, the headline and the options that differ fr
   );
   expect(header?.slice(0, 3)).toEqual(['verdict', 'headline', 'options that differ']);
   expect(verdict).toBe('✕ NOT linearizable');
-  expect(headline).toMatch(/^read of k1/i);
+  expect(headline).toMatch(/^read of key k1 .* returned 1/);
   expect(
     changed
       ?.trim()

@@ -121,7 +121,7 @@ function renderRunTable(
       ];
       return [
         renderVerdictCell(run),
-        escapedHtml`${renderLink(headline, hrefOf(run))}<span class="fact line">${subject.join(', ')}</span>`,
+        escapedHtml`${renderLink(headline, hrefOf(run))} <span class="fact line">${subject.join(', ')}</span>`,
         escapedHtml`${options.map((option) => escapedHtml`<span class="option">${option}</span> `)}`,
         escapedHtml`${typeof startedAt === 'string' ? formatUtcMinute(startedAt) : '?'}<span class="fact line">${renderName(run)}</span>`,
         renderNumber(run.okPerSecond, (value) => value.toFixed(0)),

@@ -49,7 +49,7 @@ export function renderCoverage(
   return [
     escapedHtml`<h3>Faults injected: ${total}</h3>`,
     total === 0 ? undefined : table,
-    renderCharts([buildStateChart(runs, names.unit)]),
+    runs.length === 1 ? undefined : renderCharts([buildStateChart(runs, names.unit)]),
   ];
 }
 

@@ -18,6 +18,7 @@ import type { Markup, Block, ResultPage } from '../../report/result-page.ts';
 import { toneOfExit } from '../../report/text/exit.ts';
 import { outcomeBlock } from '../outcome/render.ts';
 import { formatSeconds } from '../run/text.ts';
+import { leadWithFindings, listHuntFigures } from './page-findings.ts';
 import { renderCoverage } from './coverage.ts';
 import type { HuntFinding, HuntResult, LoggedTrial } from './result.ts';
 import {
@@ -42,7 +43,10 @@ import { listSubjectLines } from '../../report/subject-facts.ts';
 /** @throws UserError (`usage`, GONG-E294) if `hunt.json` cannot be read */
 export async function renderStoredHuntPage(directory: string): Promise<string> {
   const hunt = readHunt(directory);
-  return renderResultPage(buildHuntPage(hunt, readEarlierHunts(hunt, GRID_COLUMNS_MAX - 1)));
+  const page = buildHuntPage(hunt, readEarlierHunts(hunt, GRID_COLUMNS_MAX - 1));
+  const figures = listHuntFigures(hunt.result);
+  if (hunt.result.findings.length === 0) return renderResultPage({ ...page, figures });
+  return renderResultPage(await leadWithFindings({ ...page, figures }, hunt));
 }
 
 export function huntMarkdown(result: HuntResult): string {
@@ -53,7 +57,9 @@ export function huntMarkdown(result: HuntResult): string {
 function buildHuntPage(hunt: StoredHunt, earlier: readonly StoredHunt[]): ResultPage {
   const { directory, result } = hunt;
   const { target, exit, startedAt, failoverNs, findings, trialLog } = result;
-  const grid = buildHuntGrid(hunt, earlier);
+  // With one date, the grid would only repeat the list of trials.
+  const grid =
+    earlier.length === 0 ? undefined : renderResultGrid(buildHuntGrid(hunt, earlier), 'trial');
   const coverage = trialLog.map((trial) => ({
     ...trial,
     subject: listLoads(trial)
@@ -79,7 +85,7 @@ function buildHuntPage(hunt: StoredHunt, earlier: readonly StoredHunt[]): Result
         ],
       },
       { id: 'problems', title: 'Problems', content: buildProblems(hunt) },
-      { id: 'grid', title: 'Combinations by date', content: [renderResultGrid(grid, 'trial')] },
+      { id: 'grid', title: 'Combinations by date', content: [grid] },
       {
         id: 'coverage',
         title: 'What was tested',

@@ -26,7 +26,7 @@ function toRow(topic: string, { name, passed, failed, whyUntested }: Subject): r
   const result: Cell =
     details.length === 0
       ? { content: 'not tested', tone: 'doubt' }
-      : { content: 'tested', tone: failed.length === 0 ? 'good' : 'bad' };
+      : { content: 'tested', tone: failed.length === 0 ? 'good' : undefined };
   return [name, topic, result, details.join('; ') || whyUntested];
 }
 

@@ -78,6 +78,8 @@ export interface DiagnosisBox {
   readonly facts: readonly string[];
   readonly faults: readonly { readonly number: number; readonly text: string }[];
   readonly typicalCause: string | null;
+  /** What the faults and the other keys of the run suggest. */
+  readonly circumstances?: string;
 }
 
 export interface FindingBox {
@@ -260,14 +262,15 @@ export interface OutageInterval {
 export interface ViolationTimelineData {
   /** The title of the diagnosis, or the key. */
   readonly label: string;
-  readonly explanation: string;
+  /** Null if the page states it above the timeline. */
+  readonly explanation: string | null;
+  /** The state before, the changes, the impossible result and the possible ones. */
+  readonly rows: readonly TimelineExplanationRow[];
   /** Further details from the checker, one per line. */
   readonly notes: readonly string[];
   readonly operations: readonly TimelineOperation[];
-  /** The history lines of the last operations in the longest valid linearization. */
-  readonly order: readonly number[];
-  /** The line of the operation that cannot be linearized. */
-  readonly culprit: number;
+  /** The states of the longest legal order, to which operations refer by index. Empty in older results. */
+  readonly states: readonly TimelineState[];
   /** The faults that were active around the violation. `begin` and `end` are history positions. */
   readonly faults: readonly {
     readonly name: string;
@@ -280,6 +283,30 @@ export interface ViolationTimelineData {
     readonly endNs: number | null;
   }[];
 }
+
+export interface TimelineExplanationRow {
+  /** Empty if the row continues the previous one. */
+  readonly label: string;
+  /** The `begin` of the row's operation. */
+  readonly begin?: number;
+  readonly text: string;
+  readonly note?: string;
+}
+
+export interface TimelineState {
+  readonly text: string;
+  /** For a large state, its difference from the state before it. */
+  readonly change?: string;
+}
+
+/** The timelines of a page other than the report of a run. */
+export interface EmbeddedTimelineData {
+  readonly violations: readonly ViolationTimelineData[];
+  readonly nodes: TimelineNodes;
+}
+
+/** The roles and the log lines that a timeline shows below its operations. */
+export type TimelineNodes = Pick<ChartData, 'lanes' | 'logLines' | 'logLinesLeftOut'>;
 
 export interface TimelineOperation {
   /** The line of the invocation in `history.jsonl`, from 1; negative for a synthetic operation. */
@@ -300,6 +327,27 @@ export interface TimelineOperation {
   readonly isProof: boolean;
   /** True if the operation is in the counterexample but the proof does not need its result. */
   readonly isWeak: boolean;
+  /** The operation observes the violation. */
+  readonly isCulprit?: true;
+  /** The explanation lists the operation as a change, even if the order does not contain it. */
+  readonly isExplained?: true;
+  /** The position among the drawn operations of the longest legal order, from 1. */
+  readonly place?: number;
+  /** The effect at `place`, or else directly after the order. Absent if the check has not tried it. */
+  readonly step?: TimelineStep;
+}
+
+export interface TimelineStep {
+  /** An index into `states`. */
+  readonly before: number;
+  /** Absent if the operation is rejected, or leaves the state as it is. */
+  readonly after?: number;
+  /** Why the operation cannot come next. */
+  readonly rejection?: string;
+  /** No legal order gets past this operation. */
+  readonly endsOrder?: true;
+  /** The operation completed after the violation, so the order disregards its result. */
+  readonly isResultIgnored?: true;
 }
 
 /** The evidence of a check. It is the only markup in the data and is already escaped. */

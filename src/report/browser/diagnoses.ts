@@ -70,6 +70,7 @@ function renderEvidence(
       items.length === 0 ? undefined : createHtmlElement('ul', {}, ...items),
     ],
     ['Observed', renderList(facts)],
+    ['Circumstances', leading ? undefined : diagnosis.circumstances],
     [
       'Faults',
       ...(links.length > 0 ? links : [operations.length > 0 ? 'None was active.' : undefined]),

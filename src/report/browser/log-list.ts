@@ -1,6 +1,6 @@
 import { formatTimeSinceStart } from '../../lib/duration.ts';
 import { plural } from '../../lib/text.ts';
-import type { ChartData } from './data.ts';
+import type { TimelineNodes } from './data.ts';
 import { createHtmlElement } from './dom.ts';
 
 const LISTED_LINES_MAX = 500;
@@ -8,13 +8,13 @@ const LISTED_LINES_MAX = 500;
 /** The log lines of the nodes within a time range, in a folded list. */
 export class NodeLogList {
   readonly element: HTMLDetailsElement;
-  readonly #charts: ChartData;
+  readonly #charts: TimelineNodes;
   readonly #summary = createHtmlElement('summary');
   readonly #list: HTMLElement;
   #rangeNs: readonly [number, number] = [0, 0];
 
   /** @param label - the accessible name, which must be unique on the page */
-  constructor(charts: ChartData, label: string) {
+  constructor(charts: TimelineNodes, label: string) {
     this.#charts = charts;
     this.#list = createHtmlElement('div', {
       class: 'log',
@@ -35,6 +35,7 @@ export class NodeLogList {
     const range = `${formatTimeSinceStart(fromNs)} to ${formatTimeSinceStart(toNs)}`;
     const sampled = logLinesLeftOut === 0 ? '' : ' (a sample; logs/ has all lines)';
     this.#summary.textContent = `${plural(lines.length, 'log line')} from ${range}${sampled}`;
+    this.element.hidden = lines.length === 0;
     if (!this.element.open) return;
     const rows = lines.slice(0, LISTED_LINES_MAX).map(({ node, timeNs, isEstimated, text }) => {
       const time = `${isEstimated === true ? '≈ ' : ''}${formatTimeSinceStart(timeNs)}`;

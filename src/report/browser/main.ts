@@ -19,7 +19,7 @@ import {
   renderStaleReads,
   renderTables,
 } from './tables.ts';
-import { renderViolations } from './violations.ts';
+import { drawEmbeddedTimeline, renderViolations } from './violations.ts';
 import { SyncedTimeCharts } from './time-axis.ts';
 
 const text = document.getElementById('data')?.textContent;
@@ -29,6 +29,7 @@ if (text !== undefined) {
   document.body.append(...('runs' in data ? renderSideBySide(data) : renderRunPage(data)));
 }
 document.querySelectorAll<HTMLElement>('[data-chart]').forEach(drawEmbeddedChart);
+document.querySelectorAll<HTMLElement>('[data-timeline]').forEach(drawEmbeddedTimeline);
 document.querySelectorAll<HTMLTableElement>('table.sortable').forEach(makeTableSortable);
 document.querySelectorAll<HTMLElement>('.command > code').forEach(addCopyButton);
 // The anchor did not exist yet when the browser tried to scroll to it.
@@ -40,13 +41,16 @@ if (/^#[a-z]+(-\d+)?$/.test(hash) && !hash.startsWith('#line-')) {
 /** The evidence of a violation stands directly below the verdict, before the figures of the run. */
 function renderRunPage(run: PageData): readonly HTMLElement[] {
   const { explanation, following, diagnoses, violations } = run;
+  const circumstances = diagnoses[0]?.circumstances;
   const figures = [renderKeyFigures(run), ...renderFacts(run.facts)];
   const isViolated = diagnoses.length + violations.length > 0;
   const evidence = [renderVerdictSection(run), renderViolations(run), renderDiagnoses(run)].filter(
     (part) => part !== undefined,
   );
   const parts = [
-    isViolated ? createTitledSection('figures', 'Key figures', ...figures) : undefined,
+    isViolated && figures.some(Boolean)
+      ? createTitledSection('figures', 'Key figures', ...figures)
+      : undefined,
     renderMessagesSection(run),
     renderFindingsSection(run),
     ...renderTimeCharts(run.charts),
@@ -69,6 +73,7 @@ function renderRunPage(run: PageData): readonly HTMLElement[] {
     renderVerdictHeader(
       run,
       renderLeadingDiagnosis(run),
+      circumstances && createHtmlElement('p', {}, circumstances),
       createHtmlElement('p', { class: diagnoses.length > 0 ? 'fact' : 'verdict' }, explanation),
       reloadLink,
       ...(isViolated ? [] : figures),

@@ -1,10 +1,10 @@
 import { formatTimeSinceStart } from '../../lib/duration.ts';
-import type { ChartData, RoleInterval } from './data.ts';
+import type { RoleInterval, TimelineNodes } from './data.ts';
 import { createSvgElement } from './dom.ts';
 import { type TimelineLayout, xOfTime } from './timeline-layout.ts';
 
 const NODE_LANE_HEIGHT_PX = 24;
-const AXIS_HEIGHT_PX = 40;
+const AXIS_HEIGHT_PX = 22;
 const TICK_SPACING_PX_MIN = 70;
 const CHARACTER_WIDTH_PX = 6.7;
 const LOG_MARK_SPACING_PX_MIN = 4;
@@ -20,12 +20,20 @@ export interface NodeLanes {
 /** Draws the role, the term and the log lines of each node, and the time axis of the timeline. */
 export function drawNodeLanes(
   layout: TimelineLayout,
-  charts: ChartData | null,
+  { lanes: all, logLines = [] }: TimelineNodes,
   width: number,
 ): NodeLanes {
   const { instants } = layout;
-  const { lanes: nodes = [], logLines = [] } = charts ?? {};
   const [firstNs = 0, lastNs = 0] = [instants[0]?.timeNs, instants.at(-1)?.timeNs];
+  const isInRange = (fromNs: number, toNs: number): boolean => fromNs <= lastNs && toNs >= firstNs;
+  const hasEvents =
+    logLines.some(({ timeNs }) => isInRange(timeNs, timeNs)) ||
+    all.some(({ intervals }) =>
+      intervals.some(({ role, startNs, endNs }) =>
+        role === 'silent' ? isInRange(startNs, endNs) : role !== 'running',
+      ),
+    );
+  const nodes = hasEvents ? all : [];
   const xOf = (timeNs: number): number => xOfTime(instants, timeNs, width);
   const lanes = nodes.map(({ node }, i) => ({
     name: node,
@@ -35,7 +43,7 @@ export function drawNodeLanes(
   const shapes = nodes.flatMap(({ node, intervals }, i) => {
     const y = lanes[i]?.y ?? 0;
     const lines = logLines.filter(
-      (line) => line.node === node && line.timeNs >= firstNs && line.timeNs <= lastNs,
+      (line) => line.node === node && isInRange(line.timeNs, line.timeNs),
     );
     const marks = Map.groupBy(lines, ({ timeNs }) =>
       Math.round(xOf(timeNs) / LOG_MARK_SPACING_PX_MIN),
@@ -44,7 +52,7 @@ export function drawNodeLanes(
       ...intervals
         // The last probe describes the node until the end of the run.
         .map((one, index) => (index === intervals.length - 1 ? { ...one, endNs: Infinity } : one))
-        .filter(({ startNs, endNs }) => startNs <= lastNs && endNs >= firstNs)
+        .filter(({ startNs, endNs }) => isInRange(startNs, endNs))
         .map((interval) =>
           drawRole(node, interval, [xOf(interval.startNs), xOf(interval.endNs), y]),
         ),
@@ -61,7 +69,7 @@ export function drawNodeLanes(
   return {
     lanes,
     shapes: [...shapes, ...drawTimeAxis(layout, bottom)],
-    height: bottom + AXIS_HEIGHT_PX,
+    height: bottom + (instants.length === 0 ? 0 : AXIS_HEIGHT_PX),
   };
 }
 
@@ -110,8 +118,5 @@ function drawTimeAxis({ instants }: TimelineLayout, y: number): readonly SVGElem
       ),
     );
   }
-  return [
-    ...shapes,
-    createSvgElement('text', { x: 10, y: y + 33, class: 'axis-label' }, 'time, not to scale'),
-  ];
+  return shapes;
 }

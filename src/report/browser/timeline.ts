@@ -1,7 +1,7 @@
-import type { ChartData, TimelineOperation, ViolationTimelineData } from './data.ts';
+import type { TimelineNodes, TimelineOperation, ViolationTimelineData } from './data.ts';
 import { createHtmlElement, createSvgElement } from './dom.ts';
 import { drawNodeLanes } from './timeline-nodes.ts';
-import { layoutTimeline, type TimelineBar, type TimelineLayout } from './timeline-layout.ts';
+import { isChange, type TimelineBar, type TimelineLayout } from './timeline-layout.ts';
 
 export function laneLabelsWidth({ operations }: ViolationTimelineData): number {
   return Math.min(130, Math.max(...operations.map(({ client }) => client.length)) * 6.6 + 14);
@@ -9,30 +9,27 @@ export function laneLabelsWidth({ operations }: ViolationTimelineData): number {
 
 export interface TimelineOptions {
   readonly violation: ViolationTimelineData;
-  /** The roles and log lines of the nodes. */
-  readonly charts: ChartData | null;
-  /** The pixels between two events. */
-  readonly step: number;
+  readonly layout: TimelineLayout;
+  readonly nodes: TimelineNodes;
   /** The minimum width, in pixels. */
   readonly availableWidth: number;
-  readonly selected: number | undefined;
+  readonly selected: TimelineOperation | undefined;
   readonly onSelect: (operation: TimelineOperation) => void;
 }
 
 /** Draws the operations around a violation, with one lane per client and node, and fixed lane labels. */
 export function drawTimeline(parts: TimelineOptions): HTMLElement {
-  const { violation, step, availableWidth, selected, onSelect } = parts;
-  const layout = layoutTimeline(violation, step);
+  const { violation, layout, availableWidth, selected, onSelect } = parts;
   const { bars } = layout;
   const width = Math.max(layout.width, availableWidth);
-  const nodes = drawNodeLanes(layout, parts.charts, width);
+  const nodes = drawNodeLanes(layout, parts.nodes, width);
   const { height } = nodes;
   const lanes = [...layout.lanes, ...nodes.lanes];
   const inTime = bars.toSorted((a, b) => a.operation.begin - b.operation.begin);
-  const chosen = inTime.find(({ operation }) => operation.line === selected) ?? inTime[0];
+  const chosen = inTime.find(({ operation }) => operation === selected) ?? inTime[0];
   const groups = new Map(inTime.map((bar) => [bar, drawOperationBar(bar, bar === chosen)]));
   const sizeOf = (px: number) => ({ width: px, height, viewBox: `0 0 ${px} ${height}` });
-  const hint = 'Operations; use the arrow keys to move between them';
+  const hint = 'Operations; left and right arrows move in time, up and down arrows along the order';
   const drawing = createSvgElement(
     'svg',
     { ...sizeOf(width), role: 'group', 'aria-label': hint },
@@ -48,16 +45,30 @@ export function drawTimeline(parts: TimelineOptions): HTMLElement {
       createSvgElement('line', { x1: 0, x2: width, y1: y, y2: y, class: 'rule' }),
     ),
     ...nodes.shapes,
+    ...drawOrderLine(layout),
     ...groups.values(),
+    ...layout.order.map(({ bar, x }) =>
+      createSvgElement('circle', { cx: x, cy: bar.y - 1, r: 2.5, class: 'order-point' }),
+    ),
   );
+  // The order continues with the operations that the check has tried after it.
+  const inOrder = [
+    ...layout.order.map(({ bar }) => bar),
+    ...inTime.filter(({ operation }) => operation.place === undefined && operation.step),
+  ];
   for (const [i, bar] of inTime.entries()) {
     const group = groups.get(bar);
     group?.addEventListener('click', () => onSelect(bar.operation));
     group?.addEventListener('keydown', (event) => {
-      const to = { ArrowRight: i + 1, ArrowLeft: i - 1, Home: 0, End: inTime.length - 1 }[
-        event.key
-      ];
-      const next = to === undefined ? undefined : inTime[to];
+      const place = inOrder.indexOf(bar);
+      const next = {
+        ArrowRight: inTime[i + 1],
+        ArrowLeft: inTime[i - 1],
+        ArrowDown: inOrder[place + 1],
+        ArrowUp: place < 0 ? inOrder.at(-1) : inOrder[place - 1],
+        Home: inTime[0],
+        End: inTime.at(-1),
+      }[event.key];
       const isChosen = event.key === 'Enter' || event.key === ' ';
       if (next === undefined && !isChosen) return;
       event.preventDefault();
@@ -65,7 +76,7 @@ export function drawTimeline(parts: TimelineOptions): HTMLElement {
     });
   }
   const names = lanes.map(({ name, y, height: high }) => {
-    const style = high > 20 ? 'lane' : 'lane faint';
+    const style = high > 40 ? 'lane' : 'lane faint';
     return createSvgElement('text', { x: 0, y: y + Math.min(18, high - 4), class: style }, name);
   });
   const sideWidth = laneLabelsWidth(violation);
@@ -75,25 +86,67 @@ export function drawTimeline(parts: TimelineOptions): HTMLElement {
     ...names,
   );
   const scroll = createHtmlElement('div', { class: 'scroll' }, drawing);
+  scroll.addEventListener('scroll', () => keepLabelsInView(drawing, scroll.scrollLeft));
   // The print style sheet scales both parts to the page by these shares.
   side.style.setProperty('--share', String(sideWidth));
   scroll.style.setProperty('--share', String(width));
   return createHtmlElement('div', { class: 'timeline' }, side, scroll);
 }
 
+/** Moves the label of a role or a fault along its band, whose start may be out of view. */
+function keepLabelsInView(drawing: SVGSVGElement, scrollLeft: number): void {
+  for (const band of drawing.querySelectorAll('svg')) {
+    const hiddenPx = Math.max(0, scrollLeft - band.x.baseVal.value);
+    band.querySelector('text')?.setAttribute('dx', String(hiddenPx));
+  }
+}
+
+/** Connects the points of the longest legal order, and leads on to the result that cannot follow it. */
+function drawOrderLine({ order, bars }: TimelineLayout): readonly SVGElement[] {
+  const last = order.at(-1);
+  if (last === undefined) return [];
+  const points = order.map(({ bar, x }) => `${x},${bar.y}`);
+  const line = createSvgElement('polyline', { points: points.join(' '), class: 'order' });
+  const rejected = bars.find(({ operation }) => operation.step?.endsOrder);
+  if (rejected === undefined) return [line];
+  const x = Math.min(Math.max(last.x, rejected.x) + 12, rejected.x + rejected.width);
+  const end = { points: `${points.at(-1)} ${x},${rejected.y}`, class: 'order rejected' };
+  return [line, createSvgElement('polyline', end)];
+}
+
+/** Returns the CSS classes of an operation, which are also those of the legend. */
+export function classifyOperation(operation: TimelineOperation): readonly string[] {
+  const { isCulprit, isProof, isWeak, isExplained, place, outcome } = operation;
+  if (isCulprit === true) return ['culprit'];
+  const isUnneeded = isWeak && !isChange(operation);
+  const role = isProof ? 'proof' : isUnneeded ? 'unneeded' : isExplained ? 'explained' : 'other';
+  return [
+    role,
+    outcome,
+    ...(place === undefined ? [] : ['placed']),
+    ...(isChange(operation) ? ['change'] : []),
+    ...(operation.step?.endsOrder ? ['blocked'] : []),
+  ];
+}
+
 function drawOperationBar(bar: TimelineBar, isChosen: boolean): SVGGElement {
-  const { operation, x, y, width, height, label, caption, place, isCulprit, isKeyOperation } = bar;
-  const { outcome, text, client, line, isWeak } = operation;
-  const kind = isCulprit ? 'culprit' : isWeak ? 'unneeded' : isKeyOperation ? 'proof' : 'other';
-  const others = `${place === undefined ? '' : ' placed'}${isChosen ? ' chosen' : ''}`;
-  const about = `${text}, ${client} on ${caption}, ${isCulprit ? 'observes the violation' : outcome}`;
+  const { operation, x, y, width, height, label, state, caption, isKeyOperation } = bar;
+  const { outcome, text, client, node, line, isCulprit } = operation;
+  const result = isCulprit === true ? 'observes the violation' : outcome;
+  const about = `${text}, ${client}${node === '' ? '' : ` on ${node}`}, ${result}`;
   const number =
-    place === undefined ? undefined : createSvgElement('tspan', { class: 'place' }, `${place} `);
+    bar.number === '' ? undefined : createSvgElement('tspan', { class: 'place' }, bar.number);
   const [left, bottom] = isKeyOperation ? [6, 7] : [4, 4];
+  const below = createSvgElement(
+    'text',
+    { x: x + left, y: y + height + 12, class: 'below' },
+    state === '' ? undefined : createSvgElement('tspan', { class: 'state' }, `${state} `),
+    caption,
+  );
   return createSvgElement(
     'g',
     {
-      class: `${kind} ${outcome}${others}`,
+      class: [...classifyOperation(operation), ...(isChosen ? ['chosen'] : [])].join(' '),
       tabindex: isChosen ? 0 : -1,
       role: 'button',
       'data-line': line,
@@ -101,9 +154,7 @@ function drawOperationBar(bar: TimelineBar, isChosen: boolean): SVGGElement {
     createSvgElement('title', {}, about),
     createSvgElement('rect', { x, y, width, height, rx: 3 }),
     createSvgElement('text', { x: x + left, y: y + height - bottom }, number, label),
-    isKeyOperation
-      ? createSvgElement('text', { x: x + 6, y: y + 35, class: 'below' }, caption)
-      : undefined,
+    state + caption === '' ? undefined : below,
   );
 }
 

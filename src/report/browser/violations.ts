@@ -1,9 +1,20 @@
-import type { ChartData, PageData, TimelineOperation, ViolationTimelineData } from './data.ts';
-import { createButton, createHtmlElement, createTitledSection } from './dom.ts';
-import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
+import type {
+  EmbeddedTimelineData,
+  PageData,
+  TimelineNodes,
+  TimelineOperation,
+  ViolationTimelineData,
+} from './data.ts';
+import { createButton, createHtmlElement, createTitledSection, renderList } from './dom.ts';
 import { drawTimeline, laneLabelsWidth } from './timeline.ts';
 import { NodeLogList } from './log-list.ts';
-import { fitEventSpacing, timeRangeOf } from './timeline-layout.ts';
+import { findKeyRange, fitTimeline, layoutTimeline, timeRangeOf } from './timeline-layout.ts';
+import {
+  renderExplanation,
+  renderLegend,
+  renderOrder,
+  renderSelection,
+} from './timeline-panels.ts';
 
 /** Each zoom level doubles the event spacing. */
 const ZOOM_LEVEL_MAX = 5;
@@ -12,49 +23,68 @@ const ZOOM_LEVEL_MAX = 5;
 export function renderViolations(page: PageData): HTMLElement | undefined {
   const { violations, violationsLeftOut } = page;
   if (violations.length === 0) return undefined;
-  const view = new ViolationView(violations, page.charts);
+  const view = new ViolationView(violations, page.charts ?? { lanes: [] }, true);
   const more =
     violationsLeftOut === 0
       ? undefined
       : createHtmlElement(
           'p',
           { class: 'fact' },
-          `${violationsLeftOut} more keys failed: see verdict.json`,
+          `${violationsLeftOut} more keys failed, and have no timeline here.`,
         );
   // Only one timeline is drawn at a time, so the links to operations need their own targets.
-  const linked = violations.flatMap(({ operations, order }) => [
-    ...order,
-    ...operations.filter(({ isProof }) => isProof).map(({ line }) => line),
-  ]);
+  const linked = violations.flatMap(({ operations }) =>
+    operations.filter(({ isProof }) => isProof).map(({ line }) => line),
+  );
   const anchors = [...new Set(linked)].map((line) =>
     createHtmlElement('span', { id: `line-${line}` }),
   );
-  return createTitledSection(
+  const section = createTitledSection(
     'violations',
     'Timeline',
     createHtmlElement('div', {}, ...anchors),
-    ...view.createElements(),
+    ...view.listElements(),
     more,
   );
+  const title = section.querySelector('h2') ?? undefined;
+  section.prepend(
+    createHtmlElement('div', { class: 'timeline-head' }, title, view.createControls()),
+  );
+  return section;
+}
+
+/** Fills an element that has its timelines in the attribute `data-timeline`. */
+export function drawEmbeddedTimeline(element: HTMLElement): void {
+  const { violations, nodes } = JSON.parse(
+    element.dataset['timeline'] ?? '',
+  ) as EmbeddedTimelineData;
+  const view = new ViolationView(violations, nodes, false);
+  element.append(view.createControls(), ...view.listElements());
 }
 
 class ViolationView {
   readonly #all: readonly ViolationTimelineData[];
   readonly #choice = createHtmlElement('select', { 'aria-label': 'Diagnosis or failed key' });
-  readonly #explanation = createHtmlElement('p', { class: 'sentence' });
+  readonly #sentence = createHtmlElement('p', { class: 'sentence' });
   readonly #drawing = createHtmlElement('div');
-  readonly #details = createHtmlElement('p', { class: 'details', 'aria-live': 'polite' });
+  readonly #legend = createHtmlElement('p', { class: 'legend' });
+  readonly #details = createHtmlElement('div', { class: 'details', 'aria-live': 'polite' });
+  readonly #explanation = createHtmlElement('div', { class: 'explanation' });
   readonly #notes = createHtmlElement('div');
-  readonly #charts: ChartData | null;
-  readonly #logs: NodeLogList | undefined;
+  readonly #nodes: TimelineNodes;
+  readonly #logs: NodeLogList;
+  readonly #ownsUrl: boolean;
   #index = 0;
   #zoom = 0;
-  #line: number | undefined;
+  #selected: TimelineOperation | undefined;
+  #keyRange: readonly [number, number] = [0, 0];
 
-  constructor(all: readonly ViolationTimelineData[], charts: ChartData | null) {
+  /** @param ownsUrl - whether the URL fragment names the selected operation */
+  constructor(all: readonly ViolationTimelineData[], nodes: TimelineNodes, ownsUrl: boolean) {
     this.#all = all;
-    this.#charts = charts;
-    this.#logs = charts === null ? undefined : new NodeLogList(charts, 'Log lines of the timeline');
+    this.#nodes = nodes;
+    this.#ownsUrl = ownsUrl;
+    this.#logs = new NodeLogList(nodes, 'Log lines of the timeline');
     for (const [i, { label }] of all.entries()) {
       this.#choice.append(
         createHtmlElement(
@@ -74,12 +104,12 @@ class ViolationView {
       const isFirst = width === 0;
       width = this.#drawing.clientWidth;
       this.#redrawTimeline();
-      this.#scrollToSelection();
+      this.#scrollToKeyOperations();
       if (isFirst) this.#followUrlFragment();
     }).observe(this.#drawing);
   }
 
-  createElements(): readonly (HTMLElement | undefined)[] {
+  createControls(): HTMLElement {
     const step = (by: number) => (): void =>
       this.#showViolation((this.#index + by + this.#all.length) % this.#all.length);
     const zoom = (by: number) => (): void => {
@@ -87,118 +117,107 @@ class ViolationView {
       this.#redrawTimeline();
       this.#scrollToSelection();
     };
-    const controls = createHtmlElement(
+    const choice = [
+      createButton('‹', 'Previous violation', step(-1)),
+      this.#choice,
+      createButton('›', 'Next violation', step(1)),
+    ];
+    return createHtmlElement(
       'div',
       { class: 'controls' },
-      createButton('‹ previous', 'Previous violation', step(-1)),
-      this.#choice,
-      createButton('next ›', 'Next violation', step(1)),
+      ...(this.#all.length > 1 ? choice : []),
       createHtmlElement('span', { class: 'space' }),
       createButton('−', 'Zoom out of the timeline', zoom(-1)),
       createButton('+', 'Zoom into the timeline', zoom(1)),
     );
-    const legend = createHtmlElement(
-      'p',
-      { class: 'legend' },
-      createHtmlElement('span', { class: 'key culprit' }, '✕ observes the violation'),
-      createHtmlElement('span', { class: 'key proof' }, 'part of the counterexample'),
-      createHtmlElement('span', { class: 'key unneeded' }, 'result not needed for the proof'),
-      createHtmlElement('span', { class: 'key placed' }, '1 2 3 longest valid linearization'),
-      createHtmlElement('span', { class: 'key weak' }, 'outcome unknown'),
-      createHtmlElement('span', {}, '▾ log line'),
-      createHtmlElement('span', {}, 'Grey: nearby operations. Roles are those of the last probe.'),
-    );
-    return [
-      controls,
-      this.#explanation,
-      this.#drawing,
-      legend,
-      this.#details,
-      this.#notes,
-      this.#logs?.element,
-    ];
+  }
+
+  listElements(): readonly HTMLElement[] {
+    const panels = createHtmlElement('div', { class: 'panels' }, this.#details, this.#explanation);
+    return [this.#sentence, this.#drawing, panels, this.#legend, this.#notes, this.#logs.element];
   }
 
   #showViolation(index: number, line?: number): void {
     const violation = this.#all[index];
     if (violation === undefined) return;
+    const { operations, explanation, notes } = violation;
     this.#index = index;
     this.#choice.value = String(index);
-    this.#explanation.textContent = violation.explanation;
-    const proof = violation.operations.findLast(({ isProof }) => isProof);
-    this.#line = line ?? (violation.culprit || proof?.line);
-    this.#logs?.showRange(...timeRangeOf(violation));
-    const order = violation.order.map((each) => {
-      const operation = violation.operations.find((one) => one.line === each);
-      return createHtmlElement('li', {}, operation === undefined ? '' : linkToOperation(operation));
-    });
-    this.#notes.replaceChildren(
-      createHtmlElement(
-        'ul',
-        {},
-        ...violation.notes.map((note) => createHtmlElement('li', {}, note)),
-      ),
-      order.length === 0
-        ? ''
-        : createHtmlElement(
-            'details',
-            {},
-            createHtmlElement(
-              'summary',
-              {},
-              `End of the longest valid linearization (${order.length})`,
-            ),
-            createHtmlElement('ol', {}, ...order),
-          ),
-    );
+    this.#sentence.textContent = explanation;
+    this.#selected =
+      operations.find((one) => one.line === line) ??
+      operations.find(({ isCulprit }) => isCulprit) ??
+      operations.findLast(({ isProof }) => isProof);
+    this.#logs.showRange(...timeRangeOf(violation));
+    const select = (operation: TimelineOperation): void => this.#selectOperation(operation);
+    this.#legend.replaceChildren(...renderLegend(violation));
+    this.#explanation.replaceChildren(...renderExplanation(violation, select));
+    this.#notes.replaceChildren(renderList(notes) ?? '', renderOrder(violation, select) ?? '');
     this.#redrawTimeline();
-    this.#scrollToSelection();
+    this.#scrollToKeyOperations();
   }
 
   #redrawTimeline(): void {
     const violation = this.#all[this.#index];
     if (violation === undefined) return;
     const availableWidth = this.#drawing.clientWidth - laneLabelsWidth(violation) - 4;
+    const { step, detail } = fitTimeline(violation, availableWidth);
+    const layout = layoutTimeline(violation, {
+      step: step * 2 ** this.#zoom,
+      detail: this.#zoom > 0 ? 'order' : detail,
+    });
+    this.#keyRange = findKeyRange(layout);
+    const selected = this.#selected;
     const drawing = drawTimeline({
       violation,
-      charts: this.#charts,
-      step: fitEventSpacing(violation, availableWidth) * 2 ** this.#zoom,
+      layout,
+      nodes: this.#nodes,
       availableWidth,
-      selected: this.#line,
+      selected,
       onSelect: (operation) => this.#selectOperation(operation),
     });
     const scrolled = this.#drawing.querySelector('.scroll')?.scrollLeft ?? 0;
     this.#drawing.replaceChildren(drawing);
     const scroll = drawing.querySelector('.scroll');
     if (scroll !== null) scroll.scrollLeft = scrolled;
-    const chosen = violation.operations.find(({ line }) => line === this.#line);
-    this.#details.replaceChildren(...(chosen === undefined ? [] : renderOperationDetails(chosen)));
+    this.#details.replaceChildren(...(selected ? renderSelection(selected, violation) : []));
   }
 
   #selectOperation(operation: TimelineOperation): void {
-    this.#line = operation.line;
+    this.#selected = operation;
     this.#redrawTimeline();
     this.#drawing.querySelector<SVGElement>('.chosen')?.focus({ preventScroll: true });
-    this.#scrollToSelection(false);
+    this.#scrollToSelection();
     // The URL then links to this operation and can be shared.
-    if (operation.line > 0) history.replaceState(null, '', `#line-${operation.line}`);
+    if (this.#ownsUrl && operation.line > 0)
+      history.replaceState(null, '', `#line-${operation.line}`);
   }
 
-  /** @param isCentred - if false, scrolls only when the operation is out of view */
-  #scrollToSelection(isCentred: boolean = true): void {
+  /** Shows the last key operation near the right edge, which leaves the most room for its causes. */
+  #scrollToKeyOperations(): void {
+    const scroll = this.#drawing.querySelector('.scroll');
+    if (scroll === null) return;
+    const [from, to] = this.#keyRange;
+    const spare = Math.max(0, scroll.clientWidth - (to - from));
+    scroll.scrollLeft = to - scroll.clientWidth + Math.min(60, spare / 2);
+    this.#scrollToSelection();
+  }
+
+  /** Scrolls only if the selected operation is out of view. */
+  #scrollToSelection(): void {
     const scroll = this.#drawing.querySelector('.scroll');
     const rect = this.#drawing.querySelector<SVGRectElement>('.chosen rect');
     if (scroll === null || rect === null) return;
     const x = rect.x.baseVal.value;
     const end = x + Math.min(rect.width.baseVal.value, scroll.clientWidth / 2);
     const isSeen = x >= scroll.scrollLeft && end <= scroll.scrollLeft + scroll.clientWidth;
-    if (isCentred || !isSeen) scroll.scrollLeft = end - scroll.clientWidth * 0.75;
+    if (!isSeen) scroll.scrollLeft = end - scroll.clientWidth * 0.75;
   }
 
   /** Shows the operation that a URL fragment such as `#line-2627` names. */
   #followUrlFragment(): void {
     const line = Number(/^#line-(\d+)$/.exec(location.hash)?.[1]);
-    if (!Number.isInteger(line)) return;
+    if (!this.#ownsUrl || !Number.isInteger(line)) return;
     // A timeline in which the operation is part of the proof is preferred, and then the current one.
     const indexes = [true, false].flatMap((needsProof) =>
       [this.#index, ...this.#all.keys()].filter((i) =>
@@ -207,33 +226,7 @@ class ViolationView {
     );
     const [index = -1] = indexes;
     if (index >= 0) this.#showViolation(index, line);
-    else this.#details.textContent = `Line ${line} of history.jsonl is not in this page.`;
+    else this.#details.textContent = `Line ${line} of the history is not in this page.`;
     this.#drawing.scrollIntoView({ block: 'center' });
   }
-}
-
-function linkToOperation({ line, text, client, node }: TimelineOperation): HTMLElement {
-  const label = `${text}, ${client} on ${node}`;
-  return line > 0
-    ? createHtmlElement('a', { href: `#line-${line}` }, label)
-    : createHtmlElement('span', {}, label);
-}
-
-function renderOperationDetails(operation: TimelineOperation): readonly Node[] {
-  const { line, text, client, process, node, outcome, beginNs, endNs, isWeak } = operation;
-  const from = beginNs === null ? '' : `, ${formatTimeSinceStart(beginNs)}`;
-  const to = endNs === null ? '' : ` to ${formatTimeSinceStart(endNs)}`;
-  const took = beginNs === null || endNs === null ? '' : ` (${formatDuration(endNs - beginNs)})`;
-  const ended = { ok: '', fail: '; it failed', info: '; its outcome is unknown' }[outcome];
-  const unneeded = isWeak ? '; the counterexample does not depend on its result' : '';
-  const details = `${client}${process === null ? '' : ` (process ${process})`} on ${node}${from}${to}${took}${ended}${unneeded}`;
-  const where =
-    line > 0
-      ? createHtmlElement('a', { href: `#line-${line}` }, `line ${line} of history.jsonl`)
-      : 'synthetic operation';
-  return [
-    createHtmlElement('strong', {}, text),
-    document.createTextNode(`, ${details}, `),
-    createHtmlElement('span', {}, where),
-  ];
 }

@@ -1,3 +1,4 @@
+import { capitalize } from '../../lib/text.ts';
 import { readExcuseDecision } from '../../results/excuses.ts';
 import type { DiagnosisBox } from '../browser/data.ts';
 import type { LoadedRunDirectory } from '../record.ts';
@@ -28,5 +29,8 @@ export function buildDiagnosisBoxes(record: LoadedRunDirectory): readonly Diagno
     facts: listFurtherFacts(diagnosis).map(clean),
     faults: describeDiagnosisFaults(diagnosis, record),
     typicalCause: diagnosis.typicalCause,
+    ...(diagnosis.circumstances !== undefined && {
+      circumstances: `${capitalize(clean(diagnosis.circumstances))}.`,
+    }),
   }));
 }

@@ -1,8 +1,10 @@
 import type { PageData } from '../browser/data.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
+import { findDecidingWorkload } from '../deciding-workload.ts';
 import type { ReportFileWriter, ReportOptions } from '../format.ts';
 import type { LoadedRunDirectory } from '../record.ts';
 import { buildWorkloadsPage } from '../workloads-page.ts';
+import { renderRunTimeline } from './embedded-timeline.ts';
 import { renderResultPage } from './result-page.ts';
 import { renderScriptedPage } from './shell.ts';
 import { buildPageData } from './page-data.ts';
@@ -24,7 +26,14 @@ export async function renderReportPage(
   changes: Partial<PageData> = {},
 ): Promise<{ readonly text: string; readonly problem: string | undefined }> {
   if (record.workloads !== undefined) {
-    const page = buildWorkloadsPage(record, record.workloads);
+    const deciding = findDecidingWorkload(record.workloads);
+    const [diagnosis] = deciding.outcome?.diagnoses ?? [];
+    const leading = diagnosis && {
+      name: deciding.name,
+      diagnosis,
+      timeline: await renderRunTimeline(deciding, diagnosis.title),
+    };
+    const page = buildWorkloadsPage(record, record.workloads, leading);
     const { headline, explanation: summary } = changes;
     const text = await renderResultPage(
       headline === undefined

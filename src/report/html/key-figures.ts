@@ -13,7 +13,7 @@ export function listKeyFigures({ statistics, faults }: RunResults): readonly Key
   const p99Ns = okLatencyP99Ns(statistics);
   return [
     {
-      label: 'operations',
+      label: 'operations of the load',
       value: `${operations.ok} ok`,
       note: `${operations.fail} failed, ${operations.info} with unknown outcome`,
     },

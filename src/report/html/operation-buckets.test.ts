@@ -3,8 +3,8 @@ import type { HistoryEvent } from '../../../checker/index.ts';
 import { TimeLatencyHistogram, SCATTER_POINTS_MAX } from './operation-buckets.ts';
 
 /** Counts sequential operations that start 100 ms apart and take 2 ms each. */
-function cellsOf(operations: number): TimeLatencyHistogram {
-  const cells = new TimeLatencyHistogram();
+function cellsOf(operations: number, loadEndNs?: number): TimeLatencyHistogram {
+  const cells = new TimeLatencyHistogram(loadEndNs);
   for (let i = 0; i < operations; i++) {
     const invoke = { index: i, time: i * 1e8, process: 1, f: 'read', value: null } as const;
     const type = i % 10 === 0 ? 'fail' : 'ok';
@@ -34,4 +34,12 @@ test('the chart data of a run of many hours stays bounded', () => {
   // There are ten operations per second, and one of them fails.
   const middle = throughput.counts.ok[60] ?? 0;
   expect(middle / (throughput.widthNs / 1e9)).toBeCloseTo(9, 0);
+});
+
+test('the final reads are in the latency chart, but not in the throughput', () => {
+  const { points, throughput } = cellsOf(200, 10e9).toChartData();
+  const { first, counts, widthNs } = throughput;
+  expect(points?.timeUs).toHaveLength(200);
+  expect((first + counts.ok.length) * widthNs).toBeLessThanOrEqual(10e9);
+  expect(sum(counts.ok) + sum(counts.fail)).toBeGreaterThan(90);
 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { layoutTimeline } from '../browser/timeline-layout.ts';
+import { openRecordedRun } from '../../dev/testing/recorded-runs.ts';
+import { findKeyRange, fitTimeline, layoutTimeline } from '../browser/timeline-layout.ts';
 import { readRunRecord } from '../record.ts';
 import { createSampleRunDirectory, type SampleOptions } from '../testing/sample-run.ts';
 import { buildPageData } from './page-data.ts';
@@ -38,7 +39,8 @@ test('a threshold is a line in the chart of its quantity', async () => {
 test('faults between two events of a timeline are drawn at their own times', async () => {
   const [violation] = (await buildPage({ isStale: true })).violations;
   if (violation === undefined) throw new Error('the page has no timeline');
-  const [from, to] = layoutTimeline(violation, 10).instants.slice(-2);
+  const scale = { step: 10, detail: 'key' } as const;
+  const [from, to] = layoutTimeline(violation, scale).instants.slice(-2);
   if (from === undefined || to === undefined) throw new Error('the timeline has no events');
   const timeAt = (share: number): number => from.timeNs + share * (to.timeNs - from.timeNs);
   const faults = [0.1, 0.6].map((share) => ({
@@ -50,9 +52,39 @@ test('faults between two events of a timeline are drawn at their own times', asy
     beginNs: timeAt(share),
     endNs: timeAt(share + 0.2),
   }));
-  const layout = layoutTimeline({ ...violation, faults }, 10);
+  const layout = layoutTimeline({ ...violation, faults }, scale);
   const [left = NaN, right = NaN] = layout.instants.slice(-2).map(({ x }) => x);
   expect(
     layout.faults.map(({ x, width }) => [x - left, width].map((px) => px / (right - left))),
   ).toEqual([0.1, 0.6].map((share) => [expect.closeTo(share), expect.closeTo(0.2)]));
+});
+
+test('a violation that a diagnosis shows has one timeline, whose states follow the order', async () => {
+  const { violations } = await buildPage({ isStale: true });
+  expect(violations).toHaveLength(1);
+  const { operations = [], states = [] } = violations[0] ?? {};
+  expect(
+    operations.map(({ text, place, step }) => [text, place, states[step?.before ?? -1]?.text]),
+  ).toEqual([
+    ['write 1', 1, expect.stringContaining('absent')],
+    ['write 2', 2, '1'],
+    ['read → 1', undefined, '2'],
+    ['write 3', undefined, undefined],
+  ]);
+});
+
+test('the points of the order ascend within their bars, and a phone shows all key operations', async () => {
+  using run = await openRecordedRun('stale-leader-read');
+  const { violations } = (await buildPageData(run, {})).data;
+  const points = violations.flatMap((violation) => {
+    const { order } = layoutTimeline(violation, fitTimeline(violation, 1_200));
+    expect(order.map(({ x }) => x)).toEqual(order.map(({ x }) => x).toSorted((a, b) => a - b));
+    return order.filter(({ bar }) => bar.operation.outcome === 'ok');
+  });
+  expect(points.length).toBeGreaterThan(10);
+  expect(points.filter(({ bar, x }) => x < bar.x || x > bar.x + bar.width)).toEqual([]);
+  const [first] = violations;
+  if (first === undefined) throw new Error('the page has no timeline');
+  const [from, to] = findKeyRange(layoutTimeline(first, fitTimeline(first, 340)));
+  expect(to - from).toBeLessThanOrEqual(340);
 });

@@ -61,6 +61,9 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a br
       'partition:leader-minority on n1',
     );
     expect(await page.locator('#settings').innerText()).toContain('default values');
+    expect(await page.locator('header .tiles dt').allInnerTexts()).toEqual(
+      expect.arrayContaining(['throughput', 'p99 latency', 'faults', 'longest unavailability']),
+    );
     expect(problems).toEqual([]);
   });
 
@@ -101,11 +104,12 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a br
     ]);
     const example =
       'read of k11 → 9 misses write of k11 17, which had been acknowledged 897 ms earlier';
-    expect(await page.locator('#diagnosis').innerText()).toContain(example);
+    expect(await page.locator('#diagnosis').innerText()).not.toContain(example);
+    expect(await page.locator('main > section').first().getAttribute('id')).toBe('violations');
     expect(await texts('#violations .sentence')).toEqual([example]);
     expect(await texts('g.proof > text:first-of-type, g.culprit > text:first-of-type')).toEqual([
-      'cas 8 → 9',
-      'write 17',
+      expect.stringMatching(/^(\d+ )?cas 8 → 9$/),
+      expect.stringMatching(/^(\d+ )?write 17$/),
       '✕ read → 9',
     ]);
     expect(await texts('.role title')).toEqual(
@@ -159,10 +163,10 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a br
     await using opened = await openPage(browser, `${url}#line-4`);
     const { page } = opened;
     const details = page.locator('.details');
-    await expect.poll(() => details.innerText(), LONG_TIMEOUT).toContain('line 4 of history.jsonl');
+    await expect.poll(() => details.innerText(), LONG_TIMEOUT).toContain('line 4 of the history');
     await page.locator('g.chosen').focus();
     await page.keyboard.press('ArrowRight');
-    await expect.poll(() => details.innerText(), LONG_TIMEOUT).toContain('line 6 of history.jsonl');
+    await expect.poll(() => details.innerText(), LONG_TIMEOUT).toContain('line 6 of the history');
     expect(page.url()).toBe(`${url}#line-6`);
   });
 
@@ -204,7 +208,7 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a br
     const { page, problems } = opened;
     expect(await page.evaluate('globalThis.isHit')).toBeUndefined();
     expect(await page.locator('img').count()).toBe(0);
-    expect(await page.locator('#violations .sentence').innerText()).toContain(MARKUP.slice(0, 50));
+    expect(await page.locator('header .lead').innerText()).toContain(MARKUP.slice(0, 50));
     expect(problems).toEqual([]);
     expect(statSync(run.paths.report).size).toBeLessThan(2 ** 20);
   });
@@ -287,8 +291,11 @@ test('a run directory of the first release produces a complete page', async () =
   const text = readFileSync(scratch.paths.report, 'utf8');
   const data = JSON.parse(/id="data">(.*)<\/script>/.exec(text)?.[1] ?? '') as PageData;
   expect(data.diagnoses[0]?.title).toBe('Stale read from a follower');
-  expect(data.violations).toHaveLength(data.diagnoses.length + 6);
-  const keys = data.violations.slice(data.diagnoses.length);
+  const keys = data.violations.filter(({ notes }) => notes.length > 0);
+  expect(keys).toHaveLength(6);
+  // The stored verdict has a legal order, but no states.
+  expect(keys.flatMap(({ states }) => states)).toEqual([]);
+  expect(keys.flatMap(({ operations }) => operations.map(({ place }) => place))).toContain(1);
   expect(
     keys.map(({ operations }) => operations.filter(({ isProof }) => isProof).length),
   ).toContain(2);

@@ -94,7 +94,13 @@ export function linkToRun(
   names: readonly string[] = ['report.html', 'trace.txt', 'summary.md'],
 ): string | undefined {
   if (recorded === null || recorded === undefined) return undefined;
-  const local = path.join(from, '../..', ...recorded.split(/[/\\]/).slice(-2));
-  const files = [local, recorded].flatMap((run) => names.map((name) => path.join(run, name)));
+  const files = listRunLocations(from, recorded).flatMap((run) =>
+    names.map((name) => path.join(run, name)),
+  );
   return linkToExistingFile(from, files);
+}
+
+/** Returns the directories in which a page in `from` looks for a recorded run. */
+export function listRunLocations(from: string, recorded: string): readonly string[] {
+  return [path.join(from, '../..', ...recorded.split(/[/\\]/).slice(-2)), recorded];
 }

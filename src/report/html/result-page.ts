@@ -15,7 +15,7 @@ import { renderHtmlPage } from './shell.ts';
 
 /** Renders a self-contained page with a header, links to its sections, and the sections. */
 export async function renderResultPage(page: ResultPage): Promise<string> {
-  const { headline, tone, summary, figures = [], facts = [] } = page;
+  const { headline, tone, summary, figures = [], facts = [], lead = [] } = page;
   const sections = page.sections
     .map((section) => ({ ...section, content: section.content.map(renderBlock) }))
     .filter(({ content }) => content.some((one) => one !== undefined));
@@ -26,13 +26,15 @@ ${summary === undefined ? '' : escapedHtml`<p class="verdict">${summary}</p>`}
 ${renderKeyFigures(figures)}
 ${facts.map((fact) => (fact === undefined ? '' : escapedHtml`<p class="fact">${fact}</p>`))}
 </header>
+<main>${lead.map(renderBlock)}
 ${links.length > 1 ? escapedHtml`<nav aria-label="Sections of this page">${links}</nav>` : ''}
-<main>${sections.map(renderSection)}</main>`;
+${sections.map(renderSection)}</main>`;
   // The bundle is large, so it is loaded only when a page is rendered.
   const { cachedPageBundle } = await import('./bundle.ts');
   return renderHtmlPage({ title: `${headline}: Gong`, ...(await cachedPageBundle()), body });
 }
 
+/** Renders tiles; undefined if there are none. */
 export function renderKeyFigures(figures: readonly KeyFigure[]): SafeHtml | undefined {
   if (figures.length === 0) return undefined;
   const tiles = figures.map(

@@ -46,7 +46,11 @@ export class NearbyOperationCollector {
     }
     const pair: InvokeCompletionPair = { invoke: event, completion: undefined };
     this.#pending.set(process, pair);
-    if (this.#subject.named.has(index)) {
+    const { named, states } = this.#subject;
+    const role = named.get(index);
+    // An order with states has all operations that matter, so only the proof gets neighbours.
+    if (role !== undefined && states.length > 0 && role.isProof !== true) this.#kept.push(pair);
+    else if (role !== undefined) {
       this.#keepOthers(this.#recent);
       this.#kept.push(pair);
       [this.#recent, this.#trailing] = [[], NEIGHBOURS_MAX];
