@@ -150,7 +150,8 @@ export interface StateTrace<Op = Operation> {
   }[];
   /**
    * The operation that cannot be linearized, and then at most 20 that overlap it and are not in the
-   * order. Each is tried with its recorded result in the last state of `order`.
+   * order. Each is tried with its recorded result in the last state of `order`. If `order` needs the
+   * effect of the first one, it contains that operation too, which is then tried there.
    */
   readonly next: readonly {
     readonly operation: Op;
@@ -170,10 +171,13 @@ export type Clue<Op = Operation> =
       readonly state: string;
     }
   | {
-      /** The impossible result would be legal if the acknowledged change `operation` had no effect. */
+      /**
+       * The impossible result would be legal if the acknowledged change `operation` had no effect.
+       * Earlier reads may still have observed that effect.
+       */
       readonly type: 'lost';
       readonly operation: Op;
-      /** The changes that overlap `operation`, or else the reads. */
+      /** At most three operations that overlap `operation`, preferably changes. */
       readonly overlapping: readonly Op[];
     };
 
@@ -191,7 +195,7 @@ export interface ExplanationOf<Op> {
   }[];
   /** The number of further changes since `before`. */
   readonly omittedChanges: number;
-  /** Why the model rejects the result after the longest legal order; null if it does not. */
+  /** Why the result does not fit the longest legal order. */
   readonly rejection: string | null;
   /** Results that the operation has in some legal order. The model may be unable to list any. */
   readonly possibleResults: readonly string[];

@@ -182,7 +182,7 @@ function* describeStuckOperation(
     states,
     candidates: yield* describeConcurrentOps(findConcurrentOps(table, row, model), order, reject),
     note: explainUnwrittenValue(table, row, model, phrases),
-    tail: reached ?? (isKnown ? { steps: [], state } : undefined),
+    tail: reached ?? (isKnown ? { steps: [], state, isPlacedEarlier: () => false } : undefined),
   };
 }
 

@@ -122,17 +122,22 @@ export async function assertLinearizable<State>(
   });
 }
 
-/** Returns the last calls that overlap the time of a counterexample, and are not part of it. */
+/** Returns the overlapping changes and the last concurrent calls that the counterexample lacks. */
 function listConcurrent(
   operations: readonly Operation[],
-  { counterexample, couldNotPlace }: NonLinearizableKeyReport,
+  { counterexample, couldNotPlace, explanation }: NonLinearizableKeyReport,
 ): readonly Operation[] {
   const parts = counterexample?.operations.filter(({ isOwn }) => !isOwn) ?? [];
   const ids = new Set(parts.map(({ id }) => id));
   const start = parts[0]?.id ?? couldNotPlace.id;
   const end = operations.find(({ id }) => id === couldNotPlace.id)?.return ?? start;
+  const isChange = ({ id }: Operation): boolean =>
+    explanation?.changes.some((one) => one.operation.id === id && one.overlaps.length > 0) === true;
   return operations
-    .filter((one) => !ids.has(one.id) && one.invoke < end && one.return > start)
+    .filter(
+      (one) => !ids.has(one.id) && (isChange(one) || (one.invoke < end && one.return > start)),
+    )
+    .toSorted((a, b) => Number(isChange(a)) - Number(isChange(b)))
     .slice(-CONCURRENT_CALLS_MAX);
 }
 

@@ -74,6 +74,9 @@ test('a violation names the line of each call, and shows the concurrent calls', 
     ['write', false],
     ['read', false],
   ]);
+  expect(message).toMatch(
+    /state before +absent\nchanges +event 2 +write 1 .*\nimpossible +event 5 +read → null.*\npossible +1\n/,
+  );
   expect(message).not.toMatch(/\bline\b/);
 });
 

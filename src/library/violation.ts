@@ -1,6 +1,7 @@
 import { buildTimeline, type CounterexampleLayout } from '../report/failure/timeline.ts';
 import { timelineSvg } from '../report/failure/timeline-svg.ts';
 import { sanitizeLine } from '../report/markdown.ts';
+import { formatExplanationRows, listExplanationRows } from '../report/text/explanation.ts';
 import { timelineText } from '../report/text/timeline.ts';
 import { serializeElement } from '../report/xml.ts';
 import type { CounterexampleOperation, NonLinearizableKeyReport } from '../results/verdict.ts';
@@ -13,7 +14,7 @@ export const POSITION_NOUN = 'event';
 
 export interface Violation {
   readonly failure: NonLinearizableKeyReport;
-  /** Calls that overlap the counterexample without being part of it. They often show the cause. */
+  /** Calls that overlap the counterexample or another change, and are not part of the proof. */
   readonly concurrent: readonly CounterexampleOperation[];
   /** Returns the place in the test of the call with this id. */
   readonly locate: (id: number) => string | undefined;
@@ -33,7 +34,7 @@ function layOut({ failure, concurrent }: Violation): CounterexampleLayout | unde
   };
 }
 
-/** Explains a violation with its counterexample as a timeline and as a list of numbered calls. */
+/** Explains a violation with its changes, and with its counterexample as a timeline and as a list of numbered calls. */
 export function describeViolation(violation: Violation): string {
   const { failure, concurrent, locate } = violation;
   const layout = layOut(violation);
@@ -41,8 +42,14 @@ export function describeViolation(violation: Violation): string {
     const site = locate(id);
     return site === undefined ? '' : `, at ${sanitizeLine(site)}`;
   };
-  const lines = [`the history is not linearizable: ${sanitizeLine(failure.sentence)}`];
-  if (layout === undefined) return `${lines.join('')}${place(failure.couldNotPlace.id)}`;
+  const headline = `the history is not linearizable: ${sanitizeLine(failure.sentence)}`;
+  const rows = listExplanationRows(failure, POSITION_NOUN);
+  const explanation = formatExplanationRows(rows, POSITION_NOUN).map(sanitizeLine);
+  const lines = [
+    layout === undefined ? `${headline}${place(failure.couldNotPlace.id)}` : headline,
+    ...(explanation.length === 0 ? [] : ['', ...explanation]),
+  ];
+  if (layout === undefined) return lines.join('\n');
   const calls = layout.lanes
     .flatMap(({ bars }) => bars)
     .toSorted((a, b) => a.number - b.number)

@@ -1,5 +1,10 @@
 import type { Manifest } from '../results/manifest.ts';
-import { type GivenOptions, omitOptions, mergeOptions } from '../lib/options/values.ts';
+import {
+  type GivenOptions,
+  omitOptions,
+  mergeOptions,
+  replaceFaults,
+} from '../lib/options/values.ts';
 import { parseStoredArgs, formatCommand } from '../lib/options/command-line.ts';
 
 type RecordedCommand = Pick<Manifest, 'argv' | 'options' | 'seed'>;
@@ -13,6 +18,12 @@ export function readRecordedOptions({ argv, options, seed }: RecordedCommand): G
 export function formatRunCommand(run: RecordedCommand): string {
   const options = omitOptions(readRecordedOptions(run), ['open']);
   return formatCommand(options, parseStoredArgs(run.argv).words);
+}
+
+/** Returns the command that repeats a run with one client and no faults, which rules out a race. */
+export function formatSingleClientCommand(run: RecordedCommand): string {
+  const options = replaceFaults(readRecordedOptions(run));
+  return formatRunCommand({ ...run, options: { ...options, concurrency: '1' } });
 }
 
 export function withoutDefectFlag(run: RecordedCommand): RecordedCommand {

@@ -109,7 +109,9 @@ function checkFailure(failure: NonLinearizableKeyReport, facts: ExplanationOracl
   const { couldNotPlace, counterexample, stuck, staleReads } = failure;
   const concurrent = stuck.concurrent.map(({ operation }) => operation);
   const parts = counterexample?.operations ?? [];
-  for (const each of [couldNotPlace, ...parts, ...stuck.lastPlaced, ...concurrent]) {
+  expect(failure.explanation).toBeDefined();
+  const changes = failure.explanation?.changes.map(({ operation }) => operation) ?? [];
+  for (const each of [couldNotPlace, ...parts, ...changes, ...stuck.lastPlaced, ...concurrent]) {
     checkOperation(each, facts);
   }
   checkFaults(failure.duringFaults, couldNotPlace, facts);
@@ -144,15 +146,15 @@ function checkCounts(verdict: JudgeVerdict, facts: ExplanationOracle): void {
   expect(verdict.stale.total).toBe(stale);
 }
 
-const LISTED = /^(?: {4}|- | {2}cannot be linearized: )(.+? on n\d.*?line (\d+).*)$/;
+const LISTED = /^(?: {4}|- | {2}cannot be linearized: )(line \d+: .+? on n\d.*)$/;
 const STALE = /^(.+): overwritten by (.+?)(?:, ([\d.]+ m?s) late)?$/;
 
 /** Checks the lines that list an operation, and returns their number. */
 function checkListedOperations(lines: readonly string[], facts: ExplanationOracle): number {
   const recordedIn = (text: string): OperationOrFaultSpan =>
-    facts.operationAtLine(/, line (\d+)/.exec(text)?.[1]);
+    facts.operationAtLine(/^line (\d+)/.exec(text)?.[1]);
   const listed = lines.flatMap((line) => LISTED.exec(line)?.[1] ?? []);
-  for (const text of listed.filter((each) => /, line \d/.test(each))) {
+  for (const text of listed) {
     const [, read = text, write, late] = STALE.exec(text) ?? [];
     const recorded = recordedIn(read);
     const summary = facts.formatOperationLine(recorded);

@@ -1,4 +1,5 @@
-import type { ExplanationOf, StateTrace } from '../../checker/index.ts';
+import type { Clue, ExplanationOf, StateTrace } from '../../checker/index.ts';
+import { labelOperation } from './operation-text.ts';
 import type { NonLinearizableKeyReport, ReportedOperation } from './verdict.ts';
 
 /**
@@ -24,4 +25,32 @@ export function rateExplanation({ explanation }: NonLinearizableKeyReport): numb
   const brevity = Math.ceil(100 / (count === 0 ? 3 : Math.max(1, count - 1)));
   if (clue === null) return brevity;
   return brevity + (clue.type === 'conflict' || clue.overlapping.length > 0 ? 200 : 100);
+}
+
+/** @param noun - the word for a position in the history */
+export function describeClue(
+  clue: Clue<ReportedOperation>,
+  key: string | null,
+  noun: string,
+): string {
+  const name = (one: ReportedOperation): string =>
+    `${noun} ${one.line} (${labelOperation(one, key)})`;
+  if (clue.type === 'conflict') {
+    const names = clue.operations.map(name).join(' and ');
+    return `${names} overlapped; each is legal in state ${clue.state}, but not after the other`;
+  }
+  const { operation, overlapping } = clue;
+  const overlap =
+    overlapping.length === 0 ? '' : `; it overlapped ${overlapping.map(name).join(' and ')}`;
+  return `the result would be legal if ${name(operation)} had no effect${overlap}`;
+}
+
+/** States the impossible result and its clue in one line; undefined without a clue. */
+export function summarizeExplanation({
+  key,
+  couldNotPlace: { line, description },
+  explanation,
+}: NonLinearizableKeyReport): string | undefined {
+  if (!explanation?.clue) return undefined;
+  return `line ${line} (${description}) is impossible: ${describeClue(explanation.clue, key, 'line')}`;
 }

@@ -7,28 +7,24 @@ export function formatProcess({ process, processName: name }: ReportedOperation)
   return processName(process, name);
 }
 
-/** Formats an operation: `write 5, process 4 on n2 (served by n1), 0.004 s to 0.005 s, line 7`. */
+/** Formats an operation: `line 7: write 5, process 4 on n2 (served by n1), 0.004 s to 0.005 s`. */
 export function describeOperation(operation: ReportedOperation, form?: InstantForm): string {
-  const { id, description, node, servedBy, isResultIgnored } = operation;
+  const { id, line, description, node, servedBy, isResultIgnored } = operation;
   if (id < 0) return `${description}, before the history began`;
   const on = node === null ? '' : ` on ${node}`;
   const served = servedBy === null || servedBy === node ? '' : ` (served by ${servedBy})`;
   const ignored = isResultIgnored === true ? ' [completed later; its result is ignored here]' : '';
-  return `${description}, ${formatProcess(operation)}${on}${served}, ${formatTimeSpan(operation, form)}${ignored}`;
+  return `line ${line}: ${description}, ${formatProcess(operation)}${on}${served}, ${formatTimeSpan(operation, form)}${ignored}`;
 }
 
-/**
- * Formats an operation's time span: `0.004 s to 0.005 s, line 7`, or `line 7 to line 9` if untimed.
- */
+/** Formats an operation's time span: `0.004 s to 0.005 s`, or `until line 9` if untimed. */
 function formatTimeSpan(operation: ReportedOperation, form?: InstantForm): string {
   const { invokeTime, returnTime, returnLine } = operation;
-  const line = `line ${operation.line}`;
-  if (invokeTime === null) {
-    return returnLine === undefined ? `${line}, never completed` : `${line} to line ${returnLine}`;
-  }
+  if (invokeTime === null)
+    return returnLine === undefined ? 'never completed' : `until line ${returnLine}`;
   const until =
     returnTime === null ? 'never completed' : `to ${formatTimeSinceStart(returnTime, form)}`;
-  return `${formatTimeSinceStart(invokeTime, form)} ${until}, ${line}`;
+  return `${formatTimeSinceStart(invokeTime, form)} ${until}`;
 }
 
 /** Returns the call and its result without the key. Diagnoses and older results store no label. */

@@ -6,7 +6,7 @@ import { findLegalForms } from './reorder.ts';
 
 const OVERLAPPING_OPS_MAX = 3;
 /** The work for all changes that may be lost, and for each step after one of them. */
-const LOSS_WORK = { total: 6_000, perStep: 24 };
+const LOSS_WORK = { total: 3_000, perStep: 24 };
 
 /** A clue, with the index of the first step of the order that it concerns. */
 export interface LocatedClue {
@@ -28,8 +28,9 @@ export function findClue(
   ];
   return (
     findConflict(recent, [recent.culprit], describe) ??
-    findLostChange(recent) ??
-    findConflict(recent, misfits, describe)
+    findLostChange(recent, true) ??
+    findConflict(recent, misfits, describe) ??
+    findLostChange(recent, false)
   );
 }
 
@@ -56,8 +57,12 @@ function findConflict(
   return undefined;
 }
 
-/** Finds a change without whose effect the history is legal, preferably one that overlaps another. */
-function findLostChange(recent: RecentHistory): LocatedClue | undefined {
+/**
+ * Finds a change without whose effect the history is legal, preferably one that overlaps another.
+ *
+ * @param hasReads - false to also find a change that reads had observed before it was overwritten
+ */
+function findLostChange(recent: RecentHistory, hasReads: boolean): LocatedClue | undefined {
   const { steps, culprit } = recent;
   const workEnd = recent.work + LOSS_WORK.total;
   const pending = recent.unplaced.filter((one) => recent.change(recent.state, one) !== undefined);
@@ -72,14 +77,16 @@ function findLostChange(recent: RecentHistory): LocatedClue | undefined {
     const { operation } = step;
     const from = steps.findIndex((one) => one === step || areOverlapping(one.recorded, operation));
     const workMax = LOSS_WORK.perStep * (steps.length - from + 1);
-    const search = { from, workMax, lost: operation, listForms: () => [culprit], formsMax: 1 };
+    const search = {
+      from,
+      workMax,
+      lost: operation,
+      hasReads,
+      listForms: () => [culprit],
+      formsMax: 1,
+    };
     if (findLegalForms(recent, search).forms.length === 0) continue;
-    const others = [...steps.map(({ recorded }) => recorded), ...recent.unplaced, culprit];
-    const overlapping = (
-      rivals.length > 0 ? rivals : others.filter((one) => areOverlapping(one, operation))
-    )
-      .slice(0, OVERLAPPING_OPS_MAX)
-      .toSorted((a, b) => a.id - b.id);
+    const overlapping = selectOverlapping(recent, operation, rivals);
     return {
       clue: { type: 'lost', operation, overlapping },
       from: steps.findIndex(
@@ -88,6 +95,26 @@ function findLostChange(recent: RecentHistory): LocatedClue | undefined {
     };
   }
   return undefined;
+}
+
+/** A slow read that overlapped the lost change and got the same result may have filled a cache. */
+function selectOverlapping(
+  recent: RecentHistory,
+  lost: Operation,
+  rivals: readonly Operation[],
+): readonly Operation[] {
+  const { steps, unplaced, culprit } = recent;
+  const all = [...steps.map(({ recorded }) => recorded), ...unplaced, culprit].filter((one) =>
+    areOverlapping(one, lost),
+  );
+  const key = recent.model.effectKey(culprit);
+  const alike = all
+    .filter((one) => recent.isRead(one) && recent.model.effectKey(one) === key)
+    .toSorted((a, b) => b.return - b.invoke - (a.return - a.invoke));
+  const chosen = [...new Set([...rivals.slice(0, 1), ...alike, ...rivals])];
+  return (chosen.length > 0 ? chosen : all)
+    .slice(0, OVERLAPPING_OPS_MAX)
+    .toSorted((a, b) => a.id - b.id);
 }
 
 /** The changes that are nearest in the order come first. */

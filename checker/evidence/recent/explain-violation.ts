@@ -14,6 +14,7 @@ import { showModelText, showState } from './state-text.ts';
 const LISTED_CHANGES_MAX = 6;
 /** A trace has this many operations, and more if the explanation starts earlier. */
 const TRACED_OPS_MIN = 20;
+const OTHER_EFFECT_MESSAGE = 'other operations need the operation to have another result';
 
 export interface ExplainedViolation {
   readonly explanation?: Explanation;
@@ -37,7 +38,7 @@ export function explainViolation(
   if (tail === undefined || !stuck.isExact || budget.now() >= limits.deadlineNs) return {};
   const explain = (): ExplainedViolation => {
     const recent = new RecentHistory(table, model, limits, stuck, tail);
-    return explainRecentHistory(recent, stuck, new Phrases(table.columns));
+    return explainRecentHistory(recent, new Phrases(table.columns));
   };
   try {
     return (model.runOptional === undefined ? explain() : model.runOptional(explain)) ?? {};
@@ -48,25 +49,22 @@ export function explainViolation(
   }
 }
 
-function explainRecentHistory(
-  recent: RecentHistory,
-  { rejection }: Stuck,
-  phrases: Phrases,
-): ExplainedViolation {
+function explainRecentHistory(recent: RecentHistory, phrases: Phrases): ExplainedViolation {
   const { model, steps } = recent;
   const show = (state: Json, previous?: Json): ShownState =>
     showState(state, model, phrases, previous);
   const located = findClue(recent, (state) => show(state).text);
   const from = located?.from ?? findLastChanges(recent);
+  const trace = traceStates(recent, Math.min(from, steps.length - TRACED_OPS_MIN), phrases);
   return {
     explanation: {
       before: show(findStateBefore(recent, from)).text,
       ...listChanges(recent, from, located, show),
-      rejection: rejection === undefined ? null : showModelText(rejection, model, phrases),
+      rejection: trace.next[0]?.rejection ?? null,
       ...findPossibleResults(recent),
       clue: located?.clue ?? null,
     },
-    trace: traceStates(recent, Math.min(from, steps.length - TRACED_OPS_MIN), phrases),
+    trace,
   };
 }
 
@@ -114,7 +112,10 @@ function listChanges(
     .toSorted((a, b) => Number(isNamed(b.operation)) - Number(isNamed(a.operation)))
     .slice(0, LISTED_CHANGES_MAX);
   const listed = [...placed, ...pending].filter((one) => kept.includes(one));
-  const all = [...listed.map(({ operation }) => operation), recent.culprit];
+  const others = listed.flatMap(({ operation }) =>
+    operation.id === recent.culprit.id ? [] : operation,
+  );
+  const all = [...others, recent.culprit];
   return {
     changes: listed.map(({ operation, step }) => ({
       operation,
@@ -126,7 +127,7 @@ function listChanges(
 }
 
 function traceStates(recent: RecentHistory, index: number, phrases: Phrases): StateTrace {
-  const { model, state, culprit, unplaced } = recent;
+  const { model, culprit, unplaced } = recent;
   const from = Math.max(0, index);
   const showAfter = (after: Json, before: Json): ShownState | null =>
     sameJson(after, before) ? null : showState(after, model, phrases, before);
@@ -138,7 +139,10 @@ function traceStates(recent: RecentHistory, index: number, phrases: Phrases): St
       ...(operation !== recorded && { isResultIgnored: true as const }),
     })),
     next: [culprit, ...unplaced].map((operation) => {
+      const state = findStateBefore(recent, operation === culprit ? recent.culpritIndex : Infinity);
       const after = recent.step(state, operation);
+      if (after !== REJECTED && operation === culprit)
+        return { operation, rejection: OTHER_EFFECT_MESSAGE, after: null };
       if (after !== REJECTED) return { operation, rejection: null, after: showAfter(after, state) };
       const reason = recent.attempt(
         () => model.explainRejection(state, operation),

@@ -29,6 +29,8 @@ export interface OrderTail {
   readonly steps: readonly TailStep[];
   /** The state after the whole order. */
   readonly state: Json;
+  /** Whether the order contains the operation with this id before `steps`. */
+  isPlacedEarlier(id: number): boolean;
 }
 
 /** Replays a legal order, and keeps the states of its last operations. */
@@ -48,7 +50,9 @@ export function* replayOrderTail(
     state = after;
     if (steps.length % countReplayedOpsPerYield(model) === 0) yield 'running';
   }
-  return { steps: steps.slice(-countAffordableOps(JSON.stringify(state).length)), state };
+  const kept = steps.slice(-countAffordableOps(JSON.stringify(state).length));
+  const earlier = rows.subarray(0, rows.length - kept.length);
+  return { steps: kept, state, isPlacedEarlier: (id) => earlier.includes(table.rowOf(id) ?? -1) };
 }
 
 function countAffordableOps(stateLength: number): number {

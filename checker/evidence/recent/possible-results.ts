@@ -37,7 +37,9 @@ export function findPossibleResults(
     return applied ? 'applied' : 'not applied';
   });
   return {
-    possibleResults: [...new Set(texts)],
+    possibleResults: [...new Set(texts)].toSorted(
+      (a, b) => a.length - b.length || (a < b ? -1 : 1),
+    ),
     hasMoreResults: isCutShort || hasUnlisted || forms.length > RESULTS_MAX,
   };
 }

@@ -31,6 +31,11 @@ export class RecentHistory {
   /** The operation that cannot be linearized. */
   readonly culprit: Operation;
   readonly steps: readonly RecentStep[];
+  /**
+   * The index in `steps` at which the culprit takes effect with another result, because a later
+   * operation needs that effect. Negative if it does so before `steps`, and Infinity if it does not.
+   */
+  readonly culpritIndex: number;
   /** The state after `steps`. */
   readonly state: Json;
   /** The last operations that are pending when the culprit completes, and are not in the order. */
@@ -57,6 +62,8 @@ export class RecentHistory {
       const isChange = after !== before && !this.isRead(recorded);
       return { operation: isFitting ? recorded : operation, recorded, before, after, isChange };
     });
+    const index = this.steps.findIndex(({ recorded }) => recorded.id === this.culprit.id);
+    this.culpritIndex = index >= 0 || tail.isPlacedEarlier(this.culprit.id) ? index : Infinity;
     this.unplaced = this.#findUnplaced(table, stuck);
   }
 
@@ -114,7 +121,8 @@ export class RecentHistory {
       const pending = table.operation(row);
       // Neither the order nor the candidates contain pending reads.
       const isRead = table.isCompleted(row) && this.model.isReadOnly(pending);
-      if (isRead || lacking.has(pending.id)) found.push(pending);
+      const isPlaced = this.steps.some(({ recorded }) => recorded.id === pending.id);
+      if (!isPlaced && (isRead || lacking.has(pending.id))) found.push(pending);
     }
     return found.reverse();
   }

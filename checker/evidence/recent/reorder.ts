@@ -9,6 +9,8 @@ export interface ReorderOptions {
   readonly workMax: number;
   /** An operation of the order that is to have no effect. */
   readonly lost?: Operation;
+  /** False to disregard the results of the other reads. */
+  readonly hasReads?: boolean;
   /** Lists the forms of the culprit to try in a state. Equal forms must be the same object. */
   readonly listForms: (state: Json) => readonly Operation[];
   readonly formsMax: number;
@@ -21,12 +23,15 @@ export interface ReorderOptions {
  */
 export function findLegalForms(
   recent: RecentHistory,
-  { from, workMax, lost, listForms, formsMax }: ReorderOptions,
+  { from, workMax, lost, hasReads = true, listForms, formsMax }: ReorderOptions,
 ): { readonly forms: readonly Operation[]; readonly isCutShort: boolean } {
   const { culprit, model } = recent;
-  const steps = recent.steps.slice(from);
+  if (recent.culpritIndex < 0) return { forms: [], isCutShort: true };
+  const steps = recent.steps.slice(Math.min(from, recent.culpritIndex));
   const pending = recent.unplaced.filter((one) => !recent.isRead(one));
-  const operations = [...steps.map(({ operation }) => operation), ...pending];
+  const operations = [...steps.map(({ operation }) => operation), ...pending].filter(
+    (one) => one.id !== culprit.id && (hasReads || !recent.isRead(one)),
+  );
   const isRead = operations.map((one) => model.isReadOnly(one));
   const isPlaced = operations.map(() => false);
   const tried: Operation[] = [];

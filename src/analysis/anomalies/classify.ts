@@ -126,13 +126,14 @@ export async function classifyKeys(
   const violations = columns
     ? await classifyInvalidKeys(columns, verdict, { ...run, hasWeakReads, matcher }, allowance)
     : makeUnclassifiedViolations(verdict, new Set());
-  return completeTallies(violations, verdict.failures, matcher);
+  return completeTallies(violations, verdict.failures, matcher, !MODELS.has(verdict.model));
 }
 
 function completeTallies(
   violations: readonly ViolationGroup[],
   failures: JudgeVerdict['failures'],
   matcher: PatternMatcher,
+  isCustomModel = false,
 ): readonly ViolationGroup[] {
   const byKey = Map.groupBy(violations, ({ key }) => key);
   return violations.map((group) => {
@@ -143,7 +144,10 @@ function completeTallies(
     const failure = isShown ? failures.find(({ key }) => key === group.key) : undefined;
     return {
       ...group,
-      tallies: [...group.tallies, tallyFromCounterexample(group, count, failure, matcher)],
+      tallies: [
+        ...group.tallies,
+        tallyFromCounterexample(group, count, failure, matcher, isCustomModel),
+      ],
     };
   });
 }

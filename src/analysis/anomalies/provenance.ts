@@ -87,6 +87,8 @@ export function makeUnwrittenValueRule(flow: ReadWriteValueExtractor): Classific
       const foreign = flow.observes(operation, attempted).filter((v) => isMissing(v, written));
       if (foreign.length === 0) return [operation];
       const invented = foreign.filter((value) => isMissing(value, attempted));
+      const findLastWrites =
+        operation.f === 'cas' ? () => listLastWrites(applied, operation) : undefined;
       if (invented.length < foreign.length) {
         const value = canonicalJson(foreign.find((each) => !invented.includes(each)) ?? null);
         const write = byInvocation.get(attempted.get(value) ?? -1);
@@ -96,6 +98,7 @@ export function makeUnwrittenValueRule(flow: ReadWriteValueExtractor): Classific
           name: 'failed-write-applied',
           others: [write],
           failedWrite,
+          findLastWrites,
         });
         if (isRepeated(operation, foreign)) {
           const predicate = (): string => 'observed a failed write that was applied twice';
@@ -103,7 +106,7 @@ export function makeUnwrittenValueRule(flow: ReadWriteValueExtractor): Classific
         }
       }
       if (invented.length > 0)
-        reportUnwrittenValue(operation, evidence, { name: 'value-never-written' });
+        reportUnwrittenValue(operation, evidence, { name: 'value-never-written', findLastWrites });
       // The other elements of a collection may show further violations.
       if (flow === COLLECTION_EXTRACTOR && isRead(operation)) {
         const output = asArrayOrEmpty(operation.output).filter((one) => !foreign.includes(one));
@@ -112,6 +115,16 @@ export function makeUnwrittenValueRule(flow: ReadWriteValueExtractor): Classific
       return isRead(operation) ? [] : [makeIndeterminate(operation)];
     });
   };
+}
+
+/** Returns the last write or delete that preceded an operation, and a delete that may have followed it. */
+function listLastWrites(applied: readonly Operation[], observer: Operation): readonly Operation[] {
+  const writes = applied.filter((one) => !isRead(one) && one.invoke < observer.return);
+  const last = writes.findLast((one) => one.return < observer.invoke);
+  const deletion = writes.findLast(
+    (one) => one.f === 'delete' && one.return > (last?.invoke ?? -1),
+  );
+  return [last, deletion].filter((one) => one !== undefined);
 }
 
 /** Returns a test of whether a read, or all dequeues so far, returned a value more often than it was sent. */

@@ -6,6 +6,7 @@ import {
   formatRunCommand,
   type RunResults,
 } from '../../report/index.ts';
+import { formatSingleClientCommand } from '../../report/command-line.ts';
 import { readExcuseDecision } from '../../results/excuses.ts';
 import { suggestAllowDocumented } from '../../report/text/excuses.ts';
 import { describeAnomalies, describeUntestedDurability } from '../../report/text/anomalies.ts';
@@ -188,6 +189,9 @@ function listLinks({ results, identity }: FinishedRun, ending: RunEnding): reado
   return [
     ...(identity && needsReplay(results, ending)
       ? labelLines('replay', formatRunCommand(identity))
+      : []),
+    ...(identity && results.outcome?.diagnoses?.[0]?.isClientSuspected
+      ? labelLines('one client', formatSingleClientCommand(identity))
       : []),
     ...(ending.keys === undefined ? [] : labelLines('keys', ending.keys)),
     ...(ending.page === undefined ? [] : labelLines('report', ending.page)),

@@ -6,6 +6,7 @@ import {
   formatTimestamps,
   buildTimeline,
 } from './timeline.ts';
+import { formatExplanationRows, listExplanationRows } from '../text/explanation.ts';
 import { describeActiveFault } from '../text/faults.ts';
 import { describeOperation, formatProcess } from '../../results/operation-text.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
@@ -222,6 +223,8 @@ function describeFirstNonLinearizable(failure: NonLinearizableKeyReport): readon
       'operation may already fail:';
   const lines = [where, '', `- ${escapeMarkdown(describeOperation(couldNotPlace, instantForm))}`];
   if (stuck.note !== null) lines.push(`- ${escapeMarkdown(stuck.note)}`);
+  const explanation = formatExplanationRows(listExplanationRows(failure));
+  if (explanation.length > 0) return [...lines, '', ...codeBlock(explanation)];
   if (stuck.placed > 0) {
     const rejected = stuck.rejection === null ? '' : `: ${escapeMarkdown(stuck.rejection)}`;
     lines.push(`- after a valid linearization of ${plural(stuck.placed, 'operation')}${rejected}`);

@@ -79,9 +79,9 @@ export class ExplanationOracle {
     const served = servedBy === begin.node ? '' : ` (served by ${servedBy})`;
     const end = ok === undefined ? 'never completed' : `to ${this.formatEventTime(ok)}`;
     const when = this.isTimed
-      ? `${this.formatEventTime(begin)} ${end}, line ${begin.line}`
-      : `line ${begin.line}${ok === undefined ? ',' : ''} ${end}`;
-    return `${this.describeOperation(operation)}, ${this.formatProcess(operation)} on ${begin.node}${served}, ${when}`;
+      ? `${this.formatEventTime(begin)} ${end}`
+      : end.replace(/^to /, 'until ');
+    return `line ${begin.line}: ${this.describeOperation(operation)}, ${this.formatProcess(operation)} on ${begin.node}${served}, ${when}`;
   }
 
   formatEventTime({ time, line }: EventWithLineNumber): string {

@@ -133,7 +133,7 @@ export function explainDiagnosis(
   run: RunResults,
   drawing: readonly string[] | undefined,
 ): readonly SummaryLine[] {
-  const { typicalCause } = diagnosis;
+  const { typicalCause, circumstances } = diagnosis;
   const faults = describeDiagnosisFaults(diagnosis, run).map(({ text }) => text);
   const hadFaults = run.faults.some(({ outcome }) => outcome === 'injected');
   const [fault = hadFaults ? 'none was active' : 'none', ...others] = limitLines(
@@ -150,6 +150,7 @@ export function explainDiagnosis(
       listFurtherFacts(diagnosis).map((fact) => `  ${fact}`),
     ),
     ...withPriority(3, typicalCause === null ? [] : [`  usual cause: ${typicalCause}`]),
+    ...withPriority(2, circumstances === undefined ? [] : [`  ${circumstances}`]),
     ...withPriority(1, labelLines('violations', formatDiagnosisCounts(diagnosis, run))),
     ...(isTimed ? labelLines('fault', fault, ...others) : []).map((text, i) => ({
       text,

@@ -1,8 +1,9 @@
-import type { Clue, ShownState } from '../../../checker/index.ts';
+import type { ShownState } from '../../../checker/index.ts';
 import { plural } from '../../lib/text.ts';
-import type { ReportedExplanation } from '../../results/explanation.ts';
+import { describeClue, type ReportedExplanation } from '../../results/explanation.ts';
 import { labelOperation } from '../../results/operation-text.ts';
 import type { NonLinearizableKeyReport, ReportedOperation } from '../../results/verdict.ts';
+import { formatTable } from './table.ts';
 
 /** One row of an explanation. Terminals, pages and assertions show the same rows. */
 export interface ExplanationRow {
@@ -60,6 +61,33 @@ export function listExplanationRows(
   return rows;
 }
 
+/** Aligns the rows of an explanation for a terminal. The lines are not escaped. */
+export function formatExplanationRows(
+  rows: readonly ExplanationRow[],
+  noun: string = 'line',
+): readonly string[] {
+  const listed = rows.filter(({ operation }) => operation !== undefined);
+  const hasNodes = new Set(listed.map(({ operation }) => operation?.node)).size > 1;
+  const cells = formatTable(
+    listed.map(({ operation, text }) => [
+      `${noun} ${operation?.line}`,
+      hasNodes && operation?.node ? `${text}, on ${operation.node}` : text,
+    ]),
+  );
+  const width = Math.max(
+    0,
+    ...cells.map(({ length }) => (length > ALIGNED_LENGTH_MAX ? 0 : length)),
+  );
+  return formatTable(
+    rows.map((row) => {
+      const text = cells[listed.indexOf(row)] ?? row.text;
+      return [row.label, row.note === undefined ? text : `${text.padEnd(width)}  (${row.note})`];
+    }),
+  );
+}
+
+/** A longer operation does not move the notes of the others. */
+const ALIGNED_LENGTH_MAX = 50;
 const SHORT_VALUE_LENGTH_MAX = 24;
 
 function isLong(value: string): boolean {
@@ -71,15 +99,21 @@ function listChangeRows(
   { couldNotPlace, key }: ExplainedKey,
   noun: string,
 ): readonly ExplanationRow[] {
-  const all = [...changes.map(({ operation }) => operation), couldNotPlace];
+  const all = [
+    ...new Map(
+      [...changes.map(({ operation }) => operation), couldNotPlace].map((one) => [one.id, one]),
+    ).values(),
+  ];
   return changes.map(({ operation, after, overlaps }, i) => {
     const others = all.filter(({ id }) => overlaps.includes(id));
     const overlap =
-      others.length > 2 && others.length === changes.length
-        ? 'overlaps all'
+      others.length > 2 && others.length === all.length - 1
+        ? 'overlaps all the others'
         : `overlaps ${formatPositions(others, noun)}`;
+    const unplaced =
+      operation.id === couldNotPlace.id ? 'fits here only with another result' : 'still pending';
     const notes = [
-      after === null ? 'not in the order' : describeNewState(after),
+      after === null ? unplaced : describeNewState(after),
       ...(others.length === 0 ? [] : [overlap]),
     ];
     const text = labelOperation(operation, key);
@@ -100,17 +134,4 @@ function describeNewState({ text, change }: ShownState): string {
 function formatPositions(operations: readonly ReportedOperation[], noun: string): string {
   const lines = operations.map(({ line }) => line).toSorted((a, b) => a - b);
   return `${noun}${lines.length === 1 ? '' : 's'} ${lines.join(', ')}`;
-}
-
-function describeClue(clue: Clue<ReportedOperation>, key: string | null, noun: string): string {
-  const name = (one: ReportedOperation): string =>
-    `${noun} ${one.line} (${labelOperation(one, key)})`;
-  if (clue.type === 'conflict') {
-    const names = clue.operations.map(name).join(' and ');
-    return `${names} overlapped; each is legal in state ${clue.state}, but not after the other`;
-  }
-  const { operation, overlapping } = clue;
-  const overlap =
-    overlapping.length === 0 ? '' : `; it overlapped ${overlapping.map(name).join(' and ')}`;
-  return `the result would be legal if ${name(operation)} had no effect${overlap}`;
 }

@@ -1,7 +1,6 @@
 import { plural } from '../../lib/text.ts';
 import type {
   InstantForm,
-  Json,
   Latencies,
   QueueElements,
   SetElements,
@@ -9,7 +8,9 @@ import type {
 } from '../../../checker/index.ts';
 import { formatDuration, SECOND } from '../../lib/duration.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
+import { assessCircumstances } from '../../results/circumstances.ts';
 import { describeOperation } from '../../results/operation-text.ts';
+import { formatExplanationRows, listExplanationRows } from './explanation.ts';
 import { describeActiveFault } from './faults.ts';
 import {
   type FaultWindow,
@@ -28,7 +29,6 @@ const ELEMENT_LENGTH_MAX = 30;
 /** The output fits one screen: the evidence for one key, and one line each for this many others. */
 const LISTED_KEYS_MAX = 8;
 const EXPLANATION_LENGTH_MAX = 100;
-const CONCURRENT_OPS_SHOWN_MAX = 8;
 const COUNTEREXAMPLE_OPS_MAX = 12;
 const STALE_READS_SHOWN_MAX = 3;
 
@@ -71,6 +71,8 @@ export function explainKeys(
     const more = verdict.keys.invalid - 1 - shownKeys.length;
     if (more > 0) lines.push(`  … and ${more} more`);
   }
+  const { circumstances } = assessCircumstances(verdict);
+  if (circumstances !== undefined) lines.push(`  ${circumstances}`);
   if (verdict.unknown.length > 0) lines.push('', ...explainUndecidedKeys(verdict));
   // Keys and reasons come from the history and may contain line breaks.
   return `${lines.map(escapeToOneLine).join('\n')}\n`;
@@ -100,48 +102,42 @@ function formatCheckSummary(verdict: JudgeVerdict): string {
   return `  ${parts.join(' · ')}`;
 }
 
-/** Explains one failed key with its counterexample, stale reads and active faults. */
+/** Explains one failed key with its changes, counterexample, stale reads and active faults. */
 export function explainFailure(
   failure: NonLinearizableKeyReport,
   draw?: CounterexampleRenderer,
 ): string[] {
   const { stuck, couldNotPlace, instantForm: form } = failure;
   const drawing = draw?.(failure) ?? [];
-  const lines = [
+  const explanation = formatExplanationRows(listExplanationRows(failure));
+  const blocks = [explanation, drawing].filter(({ length }) => length > 0);
+  return [
     failure.sentence,
-    ...(drawing.length === 0 ? [] : ['', ...drawing.map((each) => `  ${each}`), '']),
+    ...blocks.flatMap((block) => ['', ...block.map((each) => `  ${each}`)]),
+    ...(blocks.length === 0 ? [] : ['']),
     ...explainCounterexample(failure),
     ...describeShortageLines(failure).map((each) => `  ${each}`),
-    `  cannot be linearized: ${describeOperation(couldNotPlace, form)}`,
+    ...explainStuckOperation(failure),
+    ...(stuck.note === null ? [] : [`  ${stuck.note}`]),
+    ...explainStaleReads(failure),
+    ...failure.duringFaults.map((fault) => explainActiveFault(fault, couldNotPlace, form)),
   ];
+}
+
+/** States only what the explanation and the counterexample lack. */
+function explainStuckOperation(failure: NonLinearizableKeyReport): readonly string[] {
+  const { stuck, couldNotPlace, explanation, counterexample, instantForm: form } = failure;
+  const isListed = counterexample?.operations.some(({ id }) => id === couldNotPlace.id) === true;
+  if (explanation !== undefined && isListed) return [];
+  const lines = [`  cannot be linearized: ${describeOperation(couldNotPlace, form)}`];
   if (!stuck.isExact) {
     lines.push('    (the budget ran out, so an earlier operation may already fail)');
   }
-  if (stuck.note !== null) lines.push(`    ${stuck.note}`);
-  if (stuck.placed > 0) {
+  if (stuck.placed > 0 && explanation === undefined) {
     const rejected = stuck.rejection === null ? '' : `: ${stuck.rejection}`;
     const before = plural(stuck.placed, 'operation');
     lines.push(`    after a valid linearization of ${before}${rejected}`);
   }
-  if (stuck.states.length > 1) {
-    const states = stuck.states.slice(1).map(formatModelState).join(', ');
-    lines.push(`    other linearizations end in state ${states}`);
-  }
-  const last = stuck.lastPlaced.slice(-3).map((each) => `    ${describeOperation(each, form)}`);
-  if (last.length > 0) lines.push('  that linearization ends with:', ...last);
-  if (stuck.concurrent.length > 0) lines.push('  concurrent operations:');
-  const concurrent = stuck.concurrent.slice(0, CONCURRENT_OPS_SHOWN_MAX);
-  for (const { operation, isPlaced, rejection } of concurrent) {
-    const why = isPlaced ? ' [linearized earlier]' : rejection === null ? '' : ` [${rejection}]`;
-    lines.push(`    ${describeOperation(operation, form)}${why}`);
-  }
-  const hidden = stuck.concurrent.length - CONCURRENT_OPS_SHOWN_MAX;
-  // The verdict holds a limited number of concurrent operations.
-  if (hidden > 0) lines.push(`    … and at least ${hidden} more`);
-  lines.push(
-    ...explainStaleReads(failure),
-    ...failure.duringFaults.map((fault) => explainActiveFault(fault, couldNotPlace, form)),
-  );
   return lines;
 }
 
@@ -235,10 +231,6 @@ export function explainUndecidedKeys(verdict: JudgeVerdict): readonly string[] {
     );
     return [`not decided (${UNDECIDED_REASON_LABELS[reason]}): ${names}${more}`, ...progress];
   });
-}
-
-function formatModelState(state: Json): string {
-  return truncateWithEllipsis(state === null ? 'absent' : JSON.stringify(state), 80);
 }
 
 function truncateWithEllipsis(text: string, lengthMax: number): string {

@@ -1,11 +1,13 @@
 import { MODELS } from '../../../checker/linearizability.ts';
 import { plural } from '../../lib/text.ts';
+import type { Diagnosis } from '../../results/diagnosis.ts';
 import { findViolatingOperations, type JudgeVerdict } from '../../results/verdict.ts';
 import { passedResult, type SuiteResult } from '../check-result.ts';
 import { findMatchingExpectation } from '../known-failures.ts';
 import { codeBlock, escapeMarkdown } from '../markdown.ts';
 import type { RunResults } from '../record.ts';
 import { listDiagnosisLines } from '../text/diagnosis.ts';
+import { formatExplanationRows, listExplanationRows } from '../text/explanation.ts';
 import { describeActiveFaults } from '../text/faults.ts';
 import { limitLines, withPriority } from '../text/fit-lines.ts';
 import { formatKeyLabel } from '../text/run-details.ts';
@@ -48,6 +50,7 @@ export function viewKeys(verdict: JudgeVerdict): VerdictView {
       ...listValidKeys(verdict),
     ],
     explain: (options) => explainKeys(verdict, headline, options),
+    drawExample: (diagnosis) => drawExplanation(verdict, diagnosis),
     summarize: (checked) => [
       ...checked,
       ...withPriority(valid === false ? 6 : 1, limitLines(explainUndecidedKeys(verdict), 2)),
@@ -63,6 +66,19 @@ export function viewKeys(verdict: JudgeVerdict): VerdictView {
     describeForPage: (run) => ({ sentence: describeVerdict(verdict, run) }),
     formatEvidence: () => undefined,
   };
+}
+
+/** A named pattern has its own operations, which show it better than the first violation of the key. */
+function drawExplanation(
+  { failures, model }: JudgeVerdict,
+  { name, key, line }: Diagnosis,
+): readonly string[] | undefined {
+  const failure = failures.find((one) => one.key === key && one.couldNotPlace.line === line);
+  if (name !== 'undiagnosed' || failure?.explanation === undefined) return undefined;
+  // For a custom model, the summary of the diagnosis has the clue.
+  return formatExplanationRows(
+    listExplanationRows(failure).filter(({ role }) => role !== 'clue' || MODELS.has(model)),
+  );
 }
 
 function listFailedKeys(verdict: JudgeVerdict, run: RunResults): readonly SuiteResult[] {

@@ -137,6 +137,18 @@ export const DIAGNOSIS_TEXTS: Readonly<
   },
 };
 
+/** The texts of a pattern whose only evidence is that a compare-and-set was applied. */
+export function withIgnoredCondition(name: 'failed-write-applied' | 'value-never-written'): {
+  readonly title: string;
+  readonly typicalCause: string;
+} {
+  const { title, typicalCause } = DIAGNOSIS_TEXTS[name];
+  return {
+    title: `${title}, or a compare-and-set ignored its condition`,
+    typicalCause: `the store skips the comparison, for example on an absent key; or ${typicalCause}`,
+  };
+}
+
 /** Every cause keeps the statements that hold only for Raft inside its citations. */
 export function withoutRaft(diagnosis: Diagnosis): Diagnosis {
   const typicalCause = diagnosis.typicalCause?.replaceAll(/ \(Raft [^)]*\)/g, '') ?? null;

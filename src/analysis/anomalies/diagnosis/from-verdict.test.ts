@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { deriveAllowance } from '../../../contracts/allowance.ts';
+import type { Diagnosis } from '../../../results/diagnosis.ts';
+import { assessHistory, parseHistory } from '../../losses/testing/assess-history.ts';
 import { analyzeHistory } from '../../judge/analyze.ts';
 import { classifyVerdict } from '../../checks/index.ts';
 import { readRunEvidence } from '../classify.ts';
@@ -37,4 +39,28 @@ test('the example of a violation includes the compare-and-set that wrote the obs
   expect(examples.map(({ operations }) => operations.map(({ line }) => line))).toEqual([
     [1, 3, 4, 6],
   ]);
+});
+
+/** The write of b fails, and a compare-and-set from b is applied although the key is absent. */
+async function diagnoseIgnoredCondition(end: string): Promise<Diagnosis | undefined> {
+  const events = parseHistory(`1 put "b"; 2 put "a"; 3 delete; 4 cas ["b","c"]${end}`);
+  const failed = events.map((one) => (one.index === 1 ? { ...one, type: 'fail' as const } : one));
+  const { diagnoses } = await assessHistory({ model: 'kv' }, failed, { log: [] });
+  return diagnoses.find(({ name }) => name === 'failed-write-applied');
+}
+
+test('if only a condition shows a failed write, both explanations and the last delete are named', async () => {
+  const diagnosis = await diagnoseIgnoredCondition('');
+  expect(diagnosis).toMatchObject({
+    title: 'Failed write took effect, or a compare-and-set ignored its condition',
+    typicalCause: expect.stringMatching(/skips the comparison.*unknown outcome as a failure/),
+  });
+  expect(diagnosis?.operations.map(({ line }) => line)).toEqual([1, 5, 7]);
+});
+
+test('a read of the failed write leaves one explanation', async () => {
+  expect(await diagnoseIgnoredCondition('; 5 get null "b"')).toMatchObject({
+    title: 'Failed write took effect',
+    line: 9,
+  });
 });

@@ -1,6 +1,6 @@
 import type { Operation, ReportedAnomaly } from '../../../../checker/index.ts';
 import { asArrayOrEmpty } from '../../../../checker/internal.ts';
-import { rateExplanation } from '../../../results/explanation.ts';
+import { rateExplanation, summarizeExplanation } from '../../../results/explanation.ts';
 import type { NonLinearizableKeyReport, ReportedOperation } from '../../../results/verdict.ts';
 import { isRead } from '../relaxation.ts';
 import type { ViolationGroup } from '../violation.ts';
@@ -32,6 +32,7 @@ export function tallyFromCounterexample(
   count: number,
   failure: NonLinearizableKeyReport | undefined,
   matcher: PatternMatcher,
+  isCustomModel: boolean,
 ): DiagnosisTally {
   if (failure === undefined) {
     const example = {
@@ -52,9 +53,13 @@ export function tallyFromCounterexample(
     byRole ??
     matcher.withoutPattern(proof, isForeignRelease(failure) ? 'foreign-release' : undefined);
   const completions = proof.map(({ returnTime }) => returnTime).filter(Number.isFinite);
+  // For a custom model, the checker's sentence names only the impossible result.
   const example = (): DiagnosisExample => ({
     key,
-    ...describeMatch(match, failure.sentence),
+    ...describeMatch(
+      match,
+      (isCustomModel ? summarizeExplanation(failure) : undefined) ?? failure.sentence,
+    ),
     operations: listProofOperations(failure, true).map((one) =>
       toDiagnosedOperation(one, one.description),
     ),

@@ -61,6 +61,11 @@ export interface ObservedViolation {
   readonly overtakenBy?: Operation | undefined;
   /** One of `others` that the store reported as failed. */
   readonly failedWrite?: Operation | undefined;
+  /**
+   * Present if only the condition of a compare-and-set shows the value, which proves nothing about a
+   * store that ignores conditions. Returns the writes whose value the condition should have met.
+   */
+  readonly findLastWrites?: (() => readonly Operation[]) | undefined;
   /** Further operations of the proof. */
   readonly others?: readonly (Operation | undefined)[];
   /** The pattern, if the history alone proves it. */

@@ -58,7 +58,7 @@ function buildDiagnosis(title: string, members: readonly ClassifiedTally[]): Dia
   const ownCause = name === 'undiagnosed' ? undefined : example.typicalCause;
   return {
     name,
-    title,
+    title: chosen.title ?? title,
     counts: byKind.map(({ kind, tally }) => ({ kind, count: tally.count })),
     isExcused: members.every(({ isExcused }) => isExcused),
     ...example,

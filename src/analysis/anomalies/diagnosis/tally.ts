@@ -2,6 +2,7 @@ import type { Operation } from '../../../../checker/index.ts';
 import { formatDuration } from '../../../lib/duration.ts';
 import type { DiagnosedOperation, Diagnosis, DiagnosisName } from '../../../results/diagnosis.ts';
 import { isRead } from '../relaxation.ts';
+import { withIgnoredCondition } from './catalog.ts';
 import { serverOf } from './cluster-timeline.ts';
 import { stateLaterObservation, UNKNOWN_SURVIVAL_FACT } from './facts.ts';
 import type { ObservedViolation, PatternMatch, PatternMatcher } from './patterns.ts';
@@ -71,8 +72,17 @@ function tallyViolation(
   const match = matcher.match(violation);
   const { name } = match;
   const isLost = kind === 'lost-write';
+  const { findLastWrites } = violation;
+  const isOfValue = name === 'failed-write-applied' || name === 'value-never-written';
+  const ambiguous = findLastWrites && isOfValue ? withIgnoredCondition(name) : undefined;
   const example = (): DiagnosisExample => {
-    const involved = new Set([...others, missed, overtakenBy, observer]);
+    const involved = new Set([
+      ...others,
+      ...(findLastWrites?.() ?? []),
+      missed,
+      overtakenBy,
+      observer,
+    ]);
     const operations = [...involved].flatMap((one) => one ?? []).toSorted((a, b) => a.id - b.id);
     const isSeenLater =
       missed && seenBy && !isLost && !isRead(missed) && seenBy.return > observer.return;
@@ -88,6 +98,7 @@ function tallyViolation(
     return {
       key,
       ...describeMatch(match, explainMissedWrite(violation, describe) ?? explain(), fate),
+      ...(ambiguous && { typicalCause: ambiguous.typicalCause }),
       operations: operations.map((one) =>
         one === violation.failedWrite
           ? { ...toDiagnosedOperation(one, describe({ ...one, outcome: 'ok' })), outcome: 'fail' }
@@ -100,6 +111,8 @@ function tallyViolation(
   // The stalest read has the clearest probes. Later violations of other kinds may be consequences.
   const staleNs = missed && name.endsWith('-read') ? observer.invokeTime - missed.returnTime : -1;
   const rank = isLost ? -(missed ?? observer).id : staleNs > 0 ? staleNs : -observer.id;
+  // A read of the value settles the matter, so it is the better example.
+  if (ambiguous) return { name, title: ambiguous.title, count, rank: rank - 2 ** 32, example };
   const acknowledgedNs =
     isLost && missed ? ([missed.returnTime, missed.returnTime] as const) : undefined;
   return { name, count, rank, example, acknowledgedNs };
