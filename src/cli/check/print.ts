@@ -151,11 +151,14 @@ async function writeExplanation(
       const markdown =
         byModel && (await explain.writeCheckExplanation(file, byModel.verdict, ofModel));
       // The model check writes the minimal history and timeline; only its Markdown is replaced.
-      if (isolation !== undefined) return explain.writeIsolationExplanation(isolation, options);
-      if (byModel === undefined || markdown === undefined) return undefined;
+      const text =
+        isolation === undefined
+          ? markdown
+          : await explain.writeIsolationExplanation(isolation, options);
+      if (byModel === undefined || text === undefined) return text;
       const history = { name: file, plantedBug: manifest?.plantedBug };
-      const page = await explain.writeCheckPage(markdown, byModel.verdict, history);
-      return page === undefined ? markdown : `${markdown} and ${page}`;
+      const page = await explain.writeCheckPage(text, byModel.verdict, history);
+      return page === undefined ? text : `${text} and ${page}`;
     };
     const written = await unlessAborted(write(), limit);
     if (written !== undefined) process.stderr.write(`explanation written to ${written}\n`);

@@ -169,6 +169,7 @@ test('--explain-dir also writes a minimal history for register transactions', ()
   expect(gong([file('history.jsonl'), '--explain-dir', directory.path]).code).toBe(1);
   expect(readFileSync(file('explain.md'), 'utf8')).toContain('write skew');
   expect(readFileSync(file('explain-1.jsonl'), 'utf8')).toContain('"txn"');
+  expect(readFileSync(file('explain.html'), 'utf8')).toContain('"endsOrder":true');
 });
 
 test.each([[[]], [['--order', 'lines']]])(

@@ -41,6 +41,7 @@ test('a bug in one workload decides the run, and every command names that worklo
   expect(junit).toContain('package="gong.flawed-target.rw-register"');
   expect(summary).toMatch(/^# VIOLATION: counter /);
   expect(page).toContain('href="workloads/counter/report.html"');
+  expect(page).toMatch(/<main><div class="finding bad">.*counter: .*<div data-timeline=/);
   expect(page).toMatch(/class="text good">passed<[^]*class="text bad">failed \(\d+\)</);
   expect(page).toMatch(/<section id="timeline"[^]*data-chart="[^"]*rw-register[^"]*counter/);
   const before = readAll();

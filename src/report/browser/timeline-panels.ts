@@ -123,10 +123,13 @@ function describeStep(
     return [['no state', why]];
   }
   if (step.rejection !== undefined) {
-    return [
+    const rows: Row[] = [
       ['state before', before.text],
       ['cannot come next', step.rejection],
     ];
+    if (place !== undefined)
+      rows.push(['order', 'other results need its effect, so the order has it without its result']);
+    return rows;
   }
   const after = states[step.after ?? -1];
   const rows: Row[] = [

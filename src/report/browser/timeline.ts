@@ -108,7 +108,7 @@ function drawOrderLine({ order, bars }: TimelineLayout): readonly SVGElement[] {
   const points = order.map(({ bar, x }) => `${x},${bar.y}`);
   const line = createSvgElement('polyline', { points: points.join(' '), class: 'order' });
   const rejected = bars.find(({ operation }) => operation.step?.endsOrder);
-  if (rejected === undefined) return [line];
+  if (rejected === undefined || rejected.operation.place !== undefined) return [line];
   const x = Math.min(Math.max(last.x, rejected.x) + 12, rejected.x + rejected.width);
   const end = { points: `${points.at(-1)} ${x},${rejected.y}`, class: 'order rejected' };
   return [line, createSvgElement('polyline', end)];

@@ -4,6 +4,7 @@ import { findKeyRange, fitTimeline, layoutTimeline } from '../browser/timeline-l
 import { readRunRecord } from '../record.ts';
 import { createSampleRunDirectory, type SampleOptions } from '../testing/sample-run.ts';
 import { buildPageData } from './page-data.ts';
+import { toKeySubject } from './timeline-subjects.ts';
 
 async function buildPage(options: SampleOptions) {
   using run = await createSampleRunDirectory(options);
@@ -87,4 +88,17 @@ test('the points of the order ascend within their bars, and a phone shows all ke
   if (first === undefined) throw new Error('the page has no timeline');
   const [from, to] = findKeyRange(layoutTimeline(first, fitTimeline(first, 340)));
   expect(to - from).toBeLessThanOrEqual(340);
+});
+
+test('an operation that ends the order keeps its place if the order needs its effect', async () => {
+  using run = await createSampleRunDirectory({ isStale: true });
+  const [failure] = (await readRunRecord(run.paths.root)).verdict?.failures ?? [];
+  const last = failure?.trace?.order.at(-1);
+  if (failure?.trace === undefined || last === undefined) throw new Error('the key has no states');
+  const next = [{ operation: last.operation, rejection: 'wrong result', after: null }];
+  const { named } = toKeySubject({ ...failure, trace: { ...failure.trace, next } });
+  expect(named.get(last.operation.id)).toMatchObject({
+    place: 2,
+    step: { before: 1, after: 2, rejection: 'wrong result', endsOrder: true },
+  });
 });

@@ -6,6 +6,7 @@ import { formatDuration } from '../../lib/duration.ts';
 import { runHeadline } from '../cluster-findings.ts';
 import {
   formatRunCommand,
+  formatSingleClientCommand,
   formatFaultsAndSettings,
   formatManifestOptionValue,
   withoutDefectFlag,
@@ -172,6 +173,7 @@ function listReproduceCommands({
   manifest,
   historyBytes,
   faults,
+  outcome,
 }: LoadedRunDirectory): readonly SuggestedCommand[] {
   const commands: SuggestedCommand[] = [];
   const suggest = (about: string, run: Pick<Manifest, 'argv' | 'options' | 'seed'>): void => {
@@ -183,6 +185,10 @@ function listReproduceCommands({
     const about = 'repeat the run with the same faults, nodes and times; DIR is this directory';
     suggest(about, { ...manifest, options: replaceFaults(options, 'DIR') });
     suggest('repeat the run without faults', { ...manifest, options: replaceFaults(options) });
+  }
+  if (manifest !== undefined && outcome?.diagnoses?.[0]?.isClientSuspected === true) {
+    const command = truncateAndSanitize(formatSingleClientCommand(manifest), 4_000);
+    commands.push({ about: 'repeat the run with one client, which rules out a race', command });
   }
   if (manifest?.plantedBug !== undefined)
     suggest('repeat the run without the planted bug', withoutDefectFlag(manifest));

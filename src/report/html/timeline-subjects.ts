@@ -40,7 +40,12 @@ export function listTimelineSubjects({
     if (!isExample(diagnosis, failure)) return addEarlierOrder(own, failure);
     const whole = toKeySubject(failure);
     const named = mergeNamed(whole.named, own.named);
-    return { ...whole, label: own.label, explanation: own.explanation, named };
+    // The summary of the first diagnosis stands above the timeline, and may be the clue.
+    const clue = whole.rows.find(
+      ({ label, text }) => i === 0 && label === 'clue' && diagnosis.summary.includes(text),
+    );
+    const rows = whole.rows.filter((row) => row !== clue);
+    return { ...whole, label: own.label, explanation: clue ? null : own.explanation, rows, named };
   });
   const others = failures
     .slice(0, SHOWN_KEYS_MAX)
@@ -156,13 +161,16 @@ function traceOrder({
     });
   }
   for (const [i, { operation, after, rejection }] of trace.next.entries()) {
+    // The order may need the effect of the operation that ends it, which is then tried in its place.
+    const placed = named.get(operation.id);
     const step: TimelineStep = {
       before,
+      ...placed?.step,
       ...(i === 0 && { endsOrder: true }),
       ...(after !== null && { after: addState(after) }),
       ...(rejection !== null && { rejection: truncateAndSanitize(rejection) }),
     };
-    named.set(operation.id, { text: truncateAndSanitize(operation.label), step });
+    named.set(operation.id, { ...placed, text: truncateAndSanitize(operation.label), step });
   }
   return { states, named };
 }
