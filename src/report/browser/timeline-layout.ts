@@ -9,7 +9,7 @@ const TOP_MARGIN_PX = 26;
 const LEFT_MARGIN_PX = 10;
 const RIGHT_MARGIN_PX = 24;
 const NUMBER_WIDTH_PX = 22;
-const STATE_LENGTH_MAX = 30;
+const STATE_LENGTH_MAX = 42;
 /** The distance between two points of the order, if their operations leave room for it. */
 const POINT_SPACING_PX = 9;
 /** This width is divided among the gaps between events by their duration, to make room for the nodes. */
@@ -91,11 +91,13 @@ function formatBarLabel({ text, isCulprit }: TimelineOperation): string {
 function formatNewState(
   { step, place }: TimelineOperation,
   { states }: ViolationTimelineData,
+  scale: TimelineScale,
 ): string {
   const state = place === undefined ? undefined : states[step?.after ?? -1];
-  return state === undefined
-    ? ''
-    : shorten(state.change ?? `state ${state.text}`, STATE_LENGTH_MAX);
+  if (state === undefined) return '';
+  // A bare value needs a word, but a description in words does not.
+  const text = state.change ?? (state.text.includes(' ') ? state.text : `state ${state.text}`);
+  return shorten(text, isCompact(scale) ? STATE_LENGTH_MAX / 3 : STATE_LENGTH_MAX);
 }
 
 /** Returns the node of a key operation, unless all have the same, and the faults that were active. */
@@ -131,7 +133,7 @@ function widthForBarText(
     (scale.detail === 'changes' && (isChange(operation) || operation.step?.endsOrder === true));
   if (!isLabelled)
     return operation.place === undefined || scale.detail === 'tight' ? 0 : NUMBER_WIDTH_PX;
-  const below = `${formatNewState(operation, violation)} ${formatCaption(operation, violation, scale)}`;
+  const below = `${formatNewState(operation, violation, scale)} ${formatCaption(operation, violation, scale)}`;
   return Math.max(widthOfLabel(operation), below.length * CHARACTER_WIDTH_PX + 8);
 }
 
@@ -191,7 +193,7 @@ export function layoutTimeline(
     const end =
       closing === undefined ? width : xOf(closing) - (operation.outcome === 'info' ? 2 : 0);
     const isKey = isKeyOperation(operation);
-    const state = formatNewState(operation, violation);
+    const state = formatNewState(operation, violation, scale);
     return {
       operation,
       x,
@@ -264,7 +266,7 @@ function layoutLanes(
   const clients = [...byClient].map(([name, own]) => ({
     name,
     isHigh: own.some(isKeyOperation),
-    hasStates: own.some((one) => formatNewState(one, violation) !== ''),
+    hasStates: own.some((one) => one.place !== undefined && isChange(one)),
   }));
   let y = TOP_MARGIN_PX;
   const lanes = new Map<string, { y: number; height: number }>();
