@@ -41,7 +41,7 @@ export function describeClue(
   }
   const { operation, overlapping } = clue;
   const overlap =
-    overlapping.length === 0 ? '' : `; it overlapped ${overlapping.map(name).join(' and ')}`;
+    overlapping.length === 0 ? '' : `; it overlapped ${overlapping.map(name).join(', ')}`;
   return `the result would be legal if ${name(operation)} had no effect${overlap}`;
 }
 

@@ -67,6 +67,7 @@ function findLostChange(recent: RecentHistory, hasReads: boolean): LocatedClue |
   const workEnd = recent.work + LOSS_WORK.total;
   const pending = recent.unplaced.filter((one) => recent.change(recent.state, one) !== undefined);
   const suspects = steps
+    .slice(recent.findLastOverwritten() + 1)
     .filter(({ isChange, recorded }) => isChange && recorded.id >= 0)
     .filter(({ recorded }) => recorded.return < culprit.return)
     .map((step) => ({ step, rivals: listOverlappingChanges(steps, step, pending) }))
@@ -109,7 +110,7 @@ function selectOverlapping(
   );
   const key = recent.model.effectKey(culprit);
   const alike = all
-    .filter((one) => recent.isRead(one) && recent.model.effectKey(one) === key)
+    .filter((one) => one !== culprit && recent.isRead(one) && recent.model.effectKey(one) === key)
     .toSorted((a, b) => b.return - b.invoke - (a.return - a.invoke));
   const chosen = [...new Set([...rivals.slice(0, 1), ...alike, ...rivals])];
   return (chosen.length > 0 ? chosen : all)

@@ -32,8 +32,8 @@ function verifyExplanation(
   expect(next[0]).toMatchObject({ operation: culprit, rejection: expect.any(String) });
   for (const [i, { operation }] of order.entries())
     expect(order.slice(0, i).some((one) => operation.return < one.operation.invoke)).toBe(false);
-  if (clue?.type === 'conflict') expect(areOverlapping(...clue.operations)).toBe(true);
-  if (clue?.type === 'lost') expect(clue.operation.return).toBeLessThan(culprit.return);
+  expect(clue?.type !== 'conflict' || areOverlapping(...clue.operations)).toBe(true);
+  expect(clue?.type !== 'lost' || clue.operation.return < culprit.return).toBe(true);
   const prefix = history
     .filter(({ invoke }) => invoke < culprit.return)
     .map((one) => (one.return > culprit.return ? asOpen(one) : one));

@@ -31,7 +31,11 @@ export function findPossibleResults(
     });
   };
   const limits = { workMax: WORK_MAX, formsMax: RESULTS_MAX + 1 };
-  const { forms, isCutShort } = findLegalForms(recent, { from: 0, listForms, ...limits });
+  const { forms, isCutShort } = findLegalForms(recent, {
+    from: recent.findLastOverwritten() + 1,
+    listForms,
+    ...limits,
+  });
   const texts = forms.slice(0, RESULTS_MAX).map(({ output, applied }) => {
     if (applied === culprit.applied) return formatTruncatedValue(output);
     return applied ? 'applied' : 'not applied';

@@ -12,6 +12,8 @@ import type { OrderTail, TailStep } from './order-tail.ts';
 const UNPLACED_OPS_MAX = 20;
 /** A step costs one more unit of work for each so many characters of the state's JSON. */
 const STATE_LENGTH_PER_WORK = 256;
+/** Thousands of registers can fail in one run, and their other evidence is fast and specific. */
+const REGISTER_STEP_WORK = 8;
 /** The searches take a few milliseconds, unless the steps of the model are very slow. */
 const SEARCH_NS_MAX = 500e6;
 
@@ -54,7 +56,8 @@ export class RecentHistory {
     this.#budget = budget;
     this.#searchEndNs = budget.now() + SEARCH_NS_MAX;
     const shown = model.reportState?.(tail.state) ?? tail.state;
-    this.#workPerStep = 1 + JSON.stringify(shown).length / STATE_LENGTH_PER_WORK;
+    const base = model.overwrite === undefined ? 1 : REGISTER_STEP_WORK;
+    this.#workPerStep = base + JSON.stringify(shown).length / STATE_LENGTH_PER_WORK;
     this.steps = tail.steps.map(({ operation, before, after }) => {
       const recorded = table.operation(table.rowOf(operation.id) as number);
       const next = operation.outcome === recorded.outcome ? after : this.step(before, recorded);
@@ -75,6 +78,20 @@ export class RecentHistory {
   /** Whether a search that may last until `work` reaches this value must end. */
   isSpent(workEnd: number): boolean {
     return this.#isLate || this.work > workEnd;
+  }
+
+  /**
+   * Returns the index up to which all steps precede a write that sets the whole state before the
+   * culprit begins, or -1. Neither their order nor their loss affects the culprit.
+   */
+  findLastOverwritten(): number {
+    const write = this.steps.findLast(
+      ({ recorded }) =>
+        recorded.return < this.culprit.invoke &&
+        this.model.overwrite?.(recorded)?.produces !== undefined,
+    );
+    if (write === undefined) return -1;
+    return this.steps.findIndex(({ recorded }) => recorded.return > write.recorded.invoke) - 1;
   }
 
   /** A read of a nondeterministic model narrows the possible states, but is still no change. */

@@ -150,7 +150,10 @@ export function explainDiagnosis(
       listFurtherFacts(diagnosis).map((fact) => `  ${fact}`),
     ),
     ...withPriority(3, typicalCause === null ? [] : [`  usual cause: ${typicalCause}`]),
-    ...withPriority(2, circumstances === undefined ? [] : [`  ${circumstances}`]),
+    ...withPriority(
+      diagnosis.isClientSuspected ? 0 : 1,
+      circumstances === undefined ? [] : [`  ${circumstances}`],
+    ),
     ...withPriority(1, labelLines('violations', formatDiagnosisCounts(diagnosis, run))),
     ...(isTimed ? labelLines('fault', fault, ...others) : []).map((text, i) => ({
       text,

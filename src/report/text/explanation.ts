@@ -53,7 +53,12 @@ export function listExplanationRows(
     ...(hasDetail && { note: rejection }),
   });
   if (possibleResults.length > 0) {
-    const results = [...possibleResults, ...(hasMoreResults ? ['…'] : [])].join(' or ');
+    const shown = possibleResults.slice(
+      0,
+      possibleResults.some(isLong) ? LONG_RESULTS_MAX : undefined,
+    );
+    const hasMore = hasMoreResults || shown.length < possibleResults.length;
+    const results = [...shown, ...(hasMore ? ['…'] : [])].join(' or ');
     rows.push({ role: 'possible', label: 'possible', text: results });
   }
   if (clue !== null)
@@ -88,6 +93,8 @@ export function formatExplanationRows(
 
 /** A longer operation does not move the notes of the others. */
 const ALIGNED_LENGTH_MAX = 50;
+const LONG_RESULTS_MAX = 2;
+const OVERLAPS_LISTED_MAX = 3;
 const SHORT_VALUE_LENGTH_MAX = 24;
 
 function isLong(value: string): boolean {
@@ -107,8 +114,8 @@ function listChangeRows(
   return changes.map(({ operation, after, overlaps }, i) => {
     const others = all.filter(({ id }) => overlaps.includes(id));
     const overlap =
-      others.length > 2 && others.length === all.length - 1
-        ? 'overlaps all the others'
+      others.length > OVERLAPS_LISTED_MAX
+        ? `overlaps ${others.length} of these`
         : `overlaps ${formatPositions(others, noun)}`;
     const unplaced =
       operation.id === couldNotPlace.id ? 'fits here only with another result' : 'still pending';
