@@ -76,7 +76,7 @@ function makeClientNamer({ concurrency, finalReadsNs }: RunClients): ClientNamer
   return ({ process, time, node }) => {
     if (time >= finalReadsNs) return `final reads ${node ?? ''}`.trim();
     if (typeof process !== 'number' || typeof concurrency !== 'number') return `process ${process}`;
-    if (isReservedClient(process)) return `reserved ${process - FIRST_RESERVED_PROCESS}`;
+    if (isReservedClient(process)) return `extra client ${process - FIRST_RESERVED_PROCESS}`;
     return `client ${process % concurrency}`;
   };
 }

@@ -120,7 +120,7 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('report.html in a br
     );
     // The processes 10 to 19 continue the ten clients after their timeouts.
     expect(
-      (await texts('.lanes text')).filter((lane) => !/^(client \d|reserved \d|n\d)$/.test(lane)),
+      (await texts('.lanes text')).filter((lane) => !/^((extra )?client \d|n\d)$/.test(lane)),
     ).toEqual([]);
     expect(await texts('.log-mark')).toEqual([`${time} became leader ${MARKUP}`]);
     await page.locator('#violations summary', { hasText: '1 log line' }).click();

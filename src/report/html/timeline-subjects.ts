@@ -201,7 +201,8 @@ function listViolationNotes({
 }: NonLinearizableKeyReport): readonly string[] {
   const notes: string[] = [];
   const proof = (counterexample?.operations ?? []).filter(({ isWeak }) => !isWeak).length;
-  if (explanation === undefined && counterexample !== null && counterexample.before !== null) {
+  const needsStart = explanation === undefined || proof > 1;
+  if (needsStart && counterexample !== null && counterexample.before !== null) {
     notes.push(`The earlier history left ${counterexample.before}.`);
   }
   if (proof > 1) {
