@@ -1,6 +1,6 @@
 import type { EngineName, InstantForm, Json, UnknownReason } from '../../checker/index.ts';
+import type { ExplanationOf, StateTrace } from '../../checker/index.ts';
 import type { EventualResult, HistoryFindings } from './eventual.ts';
-import { rateExplanation, type ReportedExplanation, type ReportedTrace } from './explanation.ts';
 import type { TimestampedNodeExit } from './node-exit.ts';
 import type { RunIsolationResult } from './run-isolation.ts';
 
@@ -120,6 +120,18 @@ export interface ReportedWriteShortage {
   }[];
   readonly writeLines: readonly number[];
 }
+
+/**
+ * The explanation of a failed key, stored as `verdict.failures[].explanation`. The result that no
+ * order allows is that of `couldNotPlace`. All states are text, so a report needs no model.
+ */
+export type ReportedExplanation = ExplanationOf<ReportedOperation>;
+
+/** An operation in `verdict.failures[].trace`. */
+type TracedOperation = Pick<ReportedOperation, 'id' | 'line'> & { readonly label: string };
+
+/** The states for a timeline, stored as `verdict.failures[].trace`. */
+export type ReportedTrace = StateTrace<TracedOperation>;
 
 export interface NonLinearizableKeyReport {
   readonly key: string | null;
@@ -259,6 +271,19 @@ export function failuresInOrder({
     failures.find((failure) => isStaleReadOnFailedKey(failure, stale.worst)) ??
     failures.toSorted((a, b) => rateExplanation(b) - rateExplanation(a))[0];
   return first === undefined ? [] : [first, ...failures.filter((failure) => failure !== first)];
+}
+
+/**
+ * Rates how much a failed key explains, as an integer from 0 to 300. A clue counts most, above all
+ * one that names overlapping operations, and then a short list of changes.
+ */
+export function rateExplanation({ explanation }: NonLinearizableKeyReport): number {
+  if (explanation === undefined) return 0;
+  const { clue, changes, omittedChanges } = explanation;
+  const count = changes.length + omittedChanges;
+  const brevity = Math.ceil(100 / (count === 0 ? 3 : Math.max(1, count - 1)));
+  if (clue === null) return brevity;
+  return brevity + (clue.type === 'conflict' || clue.overlapping.length > 0 ? 200 : 100);
 }
 
 function isStaleReadOnFailedKey(

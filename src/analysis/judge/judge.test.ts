@@ -163,7 +163,11 @@ test('the explanation uses the singular for one operation, key or witness', asyn
   const one = explainVerdict(await judge(text(events.slice(0, 2)), { isVerified: false }));
   expect(one).toMatch(/\b1 operation\b.*\b1 key\b/);
   expect(one).toMatch(/\b1 witness\b/);
-  expect(explainVerdict(await judge(text(events)))).toMatch(/\b1 operation\b/);
+  const unwritten = [
+    { ...events[2], index: 0 },
+    { ...events[3], index: 1, value: 7 },
+  ];
+  expect(explainVerdict(await judge(text(unwritten)))).toContain('(1 operation)');
 });
 
 describe('faults that are active during a violation', () => {

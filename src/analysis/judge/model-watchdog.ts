@@ -1,6 +1,6 @@
 import type { ModelWatch } from '../../../checker/index.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { callWithTimeLimit } from '../../lib/time-limit.ts';
+import { callWithTimeLimit } from './time-limit.ts';
 
 /** Models return within microseconds, so a call that takes this long is an infinite loop. */
 export const MODEL_CALL_TIMEOUT_NS: number = 5 * SECOND;
@@ -43,10 +43,11 @@ export function withOptionalWorkLimit(
     ...watch,
     runOptional(work) {
       if (hasHung) return undefined;
-      const finished = callWithTimeLimit(() => ({ result: work() }), limitNs);
-      hasHung = finished === undefined;
-      if (hasHung) watch.leave();
-      return finished?.result;
+      const outcome = callWithTimeLimit(work, limitNs);
+      if (typeof outcome === 'object') return outcome.result;
+      hasHung = true;
+      watch.leave();
+      return undefined;
     },
   };
 }

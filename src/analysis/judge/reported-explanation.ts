@@ -1,6 +1,9 @@
 import type { Clue, Explanation, Operation, StateTrace } from '../../../checker/index.ts';
-import type { ReportedExplanation, ReportedTrace } from '../../results/explanation.ts';
-import type { ReportedOperation } from '../../results/verdict.ts';
+import type {
+  ReportedExplanation,
+  ReportedOperation,
+  ReportedTrace,
+} from '../../results/verdict.ts';
 
 type Reporter = (operation: Operation) => ReportedOperation;
 

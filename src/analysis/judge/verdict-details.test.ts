@@ -98,6 +98,6 @@ test('a verdict on a history without timestamps shows line numbers and no durati
   });
   expect(failure?.staleReads[0]?.staleByNs).toBeNull();
   const text = explainVerdict(verdict);
-  expect(text).toContain('line 14 to line 15');
+  expect(text).toContain('line 14: read of k → 5, process 0, until line 15');
   expect(text.replace(/decided in .*/, '')).not.toMatch(/\d (?:n|µ|m)?s\b/);
 });

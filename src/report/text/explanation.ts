@@ -1,8 +1,12 @@
 import type { ShownState } from '../../../checker/index.ts';
 import { plural } from '../../lib/text.ts';
-import { describeClue, type ReportedExplanation } from '../../results/explanation.ts';
+import { describeClue } from '../../results/explanation.ts';
 import { labelOperation } from '../../results/operation-text.ts';
-import type { NonLinearizableKeyReport, ReportedOperation } from '../../results/verdict.ts';
+import type {
+  NonLinearizableKeyReport,
+  ReportedExplanation,
+  ReportedOperation,
+} from '../../results/verdict.ts';
 import { formatTable } from './table.ts';
 
 /** One row of an explanation. Terminals, pages and assertions show the same rows. */

@@ -1,7 +1,11 @@
 import type { Operation, ReportedAnomaly } from '../../../../checker/index.ts';
 import { asArrayOrEmpty } from '../../../../checker/internal.ts';
-import { rateExplanation, summarizeExplanation } from '../../../results/explanation.ts';
-import type { NonLinearizableKeyReport, ReportedOperation } from '../../../results/verdict.ts';
+import { summarizeExplanation } from '../../../results/explanation.ts';
+import {
+  type NonLinearizableKeyReport,
+  rateExplanation,
+  type ReportedOperation,
+} from '../../../results/verdict.ts';
 import { isRead } from '../relaxation.ts';
 import type { ViolationGroup } from '../violation.ts';
 import type { PatternMatch, PatternMatcher } from './patterns.ts';
