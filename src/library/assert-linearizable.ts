@@ -17,6 +17,7 @@ import {
   Table,
 } from '../../checker/index.ts';
 import { createObjectNamer, startDefaultBudget, toStrictModel } from '../../checker/internal.ts';
+import { withOptionalWorkLimit } from '../analysis/judge/model-watchdog.ts';
 import {
   buildInvalidKeyReport,
   oneEventPerLine,
@@ -121,17 +122,22 @@ export async function assertLinearizable<State>(
   });
 }
 
-/** Returns the last calls that overlap the time of a counterexample, and are not part of it. */
+/** Returns the overlapping changes and the last concurrent calls that the counterexample lacks. */
 function listConcurrent(
   operations: readonly Operation[],
-  { counterexample, couldNotPlace }: NonLinearizableKeyReport,
+  { counterexample, couldNotPlace, explanation }: NonLinearizableKeyReport,
 ): readonly Operation[] {
   const parts = counterexample?.operations.filter(({ isOwn }) => !isOwn) ?? [];
   const ids = new Set(parts.map(({ id }) => id));
   const start = parts[0]?.id ?? couldNotPlace.id;
   const end = operations.find(({ id }) => id === couldNotPlace.id)?.return ?? start;
+  const isChange = ({ id }: Operation): boolean =>
+    explanation?.changes.some((one) => one.operation.id === id && one.overlaps.length > 0) === true;
   return operations
-    .filter((one) => !ids.has(one.id) && one.invoke < end && one.return > start)
+    .filter(
+      (one) => !ids.has(one.id) && (isChange(one) || (one.invoke < end && one.return > start)),
+    )
+    .toSorted((a, b) => Number(isChange(a)) - Number(isChange(b)))
     .slice(-CONCURRENT_CALLS_MAX);
 }
 
@@ -153,7 +159,9 @@ function resolveModel<State>(
 ): Model {
   const isCustom =
     typeof given === 'object' && typeof given?.step === 'function' && !('malformed' in given);
-  const model = isCustom ? modelOf(toRecorderModel(given)) : MODELS.get(given as string);
+  const model = isCustom
+    ? modelOf(toRecorderModel(given), withOptionalWorkLimit())
+    : MODELS.get(given as string);
   if (model === undefined) {
     throw new TypeError(
       `the model must be a custom model with a step function, or one of the names ${[...MODELS.keys()].join(', ')}`,

@@ -23,7 +23,7 @@ import { CounterexampleHistory } from './failure/minimal-history.ts';
 import { buildTimeline } from './failure/timeline.ts';
 import { junitXml } from './junit.ts';
 import { truncate } from './markdown.ts';
-import { makeClientNamer, readHistoryForPage } from './html/history-pass.ts';
+import { readHistoryForPage } from './html/history-pass.ts';
 import { listTimelineSubjects } from './html/timeline-subjects.ts';
 import type { LoadedRunDirectory } from './record.ts';
 import { summaryMarkdown } from './summary.ts';
@@ -109,7 +109,9 @@ function checkFailure(failure: NonLinearizableKeyReport, facts: ExplanationOracl
   const { couldNotPlace, counterexample, stuck, staleReads } = failure;
   const concurrent = stuck.concurrent.map(({ operation }) => operation);
   const parts = counterexample?.operations ?? [];
-  for (const each of [couldNotPlace, ...parts, ...stuck.lastPlaced, ...concurrent]) {
+  expect(failure.explanation).toBeDefined();
+  const changes = failure.explanation?.changes.map(({ operation }) => operation) ?? [];
+  for (const each of [couldNotPlace, ...parts, ...changes, ...stuck.lastPlaced, ...concurrent]) {
     checkOperation(each, facts);
   }
   checkFaults(failure.duringFaults, couldNotPlace, facts);
@@ -144,15 +146,15 @@ function checkCounts(verdict: JudgeVerdict, facts: ExplanationOracle): void {
   expect(verdict.stale.total).toBe(stale);
 }
 
-const LISTED = /^(?: {4}|- | {2}cannot be linearized: )(.+? on n\d.*?line (\d+).*)$/;
+const LISTED = /^(?: {4}|- | {2}cannot be linearized: )(line \d+: .+? on n\d.*)$/;
 const STALE = /^(.+): overwritten by (.+?)(?:, ([\d.]+ m?s) late)?$/;
 
 /** Checks the lines that list an operation, and returns their number. */
 function checkListedOperations(lines: readonly string[], facts: ExplanationOracle): number {
   const recordedIn = (text: string): OperationOrFaultSpan =>
-    facts.operationAtLine(/, line (\d+)/.exec(text)?.[1]);
+    facts.operationAtLine(/^line (\d+)/.exec(text)?.[1]);
   const listed = lines.flatMap((line) => LISTED.exec(line)?.[1] ?? []);
-  for (const text of listed.filter((each) => /, line \d/.test(each))) {
+  for (const text of listed) {
     const [, read = text, write, late] = STALE.exec(text) ?? [];
     const recorded = recordedIn(read);
     const summary = facts.formatOperationLine(recorded);
@@ -291,14 +293,14 @@ function checkRow(row: string, facts: ExplanationOracle): void {
 
 async function checkPage(verdict: JudgeVerdict, facts: ExplanationOracle): Promise<void> {
   const subjects = listTimelineSubjects({ verdict, outcome: undefined });
-  const { violations } = await readHistoryForPage(
-    paths.history,
-    subjects,
-    makeClientNamer(undefined, Infinity),
-  );
+  const { violations } = await readHistoryForPage(paths.history, subjects, {
+    concurrency: undefined,
+    finalReadsNs: Infinity,
+  });
   for (const violation of violations) {
     const lastShown = Math.max(...violation.operations.map(({ begin, end }) => end ?? begin));
-    for (const { operation, caption } of layoutTimeline(violation, 1).bars) {
+    const { bars } = layoutTimeline(violation, { step: 1, detail: 'key' });
+    for (const { operation, caption, isKeyOperation } of bars) {
       if (operation.line < 0) continue;
       const recorded = facts.operationAtLine(operation.line);
       const { begin, end } = recorded;
@@ -316,8 +318,9 @@ async function checkPage(verdict: JudgeVerdict, facts: ExplanationOracle): Promi
         const { fault } = value as { readonly fault?: number };
         return fault === undefined ? f : `fault ${fault + 1}`;
       });
-      expect(caption.replaceAll(' (affected)', '').split(' · ').slice(1)).toEqual(
-        faults.slice(0, 2),
+      const parts = caption.replaceAll(' (affected)', '').split(' · ');
+      expect(parts.filter((part) => part !== '' && part !== operation.node)).toEqual(
+        isKeyOperation ? faults.slice(0, 2) : [],
       );
     }
   }

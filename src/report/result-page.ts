@@ -1,4 +1,5 @@
 import type { VerdictSeverity } from './browser/chart-data.ts';
+import type { KeyFigure } from './browser/data.ts';
 import type { SafeHtml } from './html/html.ts';
 
 /** A string is escaped. Only HTML shows `SafeHtml`, and `undefined` renders nothing. */
@@ -14,8 +15,12 @@ export interface ResultPage {
   readonly tone?: VerdictSeverity;
   /** The main statement, directly below the headline. */
   readonly summary?: Markup;
+  /** Tiles, which only HTML shows. */
+  readonly figures?: readonly KeyFigure[];
   /** Lines in small print that describe the setup. */
   readonly facts?: readonly Markup[];
+  /** The evidence of the headline. Only HTML shows it, before the links to the sections. */
+  readonly lead?: readonly Block[] | undefined;
   /** A section without content is omitted. */
   readonly sections: readonly PageSection[];
 }

@@ -1,4 +1,5 @@
 import type { EngineName, InstantForm, Json, UnknownReason } from '../../checker/index.ts';
+import type { ExplanationOf, StateTrace } from '../../checker/index.ts';
 import type { EventualResult, HistoryFindings } from './eventual.ts';
 import type { TimestampedNodeExit } from './node-exit.ts';
 import type { RunIsolationResult } from './run-isolation.ts';
@@ -120,6 +121,25 @@ export interface ReportedWriteShortage {
   readonly writeLines: readonly number[];
 }
 
+/**
+ * The explanation of a failed key, stored as `verdict.failures[].explanation`. The result that no
+ * order allows is that of `couldNotPlace`. All states are text, so a report needs no model.
+ */
+export type ReportedExplanation = ExplanationOf<ReportedOperation>;
+
+/** An operation in `verdict.failures[].trace`. */
+interface TracedOperation extends Pick<
+  ReportedOperation,
+  'id' | 'line' | 'process' | 'processName'
+> {
+  readonly label: string;
+  /** The position of the completion; null if the outcome is unknown. */
+  readonly returnIndex: number | null;
+}
+
+/** The states for a timeline, stored as `verdict.failures[].trace`. */
+export type ReportedTrace = StateTrace<TracedOperation>;
+
 export interface NonLinearizableKeyReport {
   readonly key: string | null;
   /** The engine that found the violation. */
@@ -127,6 +147,9 @@ export interface NonLinearizableKeyReport {
   /** The explanation of the violation, derived only from the evidence. */
   readonly sentence: string;
   readonly couldNotPlace: ReportedOperation;
+  /** Both are absent in older results, and if the budget ran out before a legal order was found. */
+  readonly explanation?: ReportedExplanation;
+  readonly trace?: ReportedTrace;
   /** Null if the budget left no time to compute a counterexample. */
   readonly counterexample: ReportedCounterexample | null;
   /** The evidence is from the history in which the windows of a documented loss are weakened. */
@@ -243,18 +266,31 @@ export interface JudgeVerdict {
 }
 
 /**
- * Returns the failures in display order: the key of the worst stale read, then the rest by
- * position.
+ * Returns the failures in display order: the key of the worst stale read, or else the key that
+ * explains most, and then the rest by position.
  */
 export function failuresInOrder({
   failures,
   stale,
 }: Pick<JudgeVerdict, 'failures' | 'stale'>): readonly NonLinearizableKeyReport[] {
   if (failures.some((one) => one.isBeyondLoss ?? one.isWithinLoss)) return failures;
-  return [
-    ...failures.filter((failure) => isStaleReadOnFailedKey(failure, stale.worst)),
-    ...failures.filter((failure) => !isStaleReadOnFailedKey(failure, stale.worst)),
-  ];
+  const first =
+    failures.find((failure) => isStaleReadOnFailedKey(failure, stale.worst)) ??
+    failures.toSorted((a, b) => rateExplanation(b) - rateExplanation(a))[0];
+  return first === undefined ? [] : [first, ...failures.filter((failure) => failure !== first)];
+}
+
+/**
+ * Rates how much a failed key explains, as an integer from 0 to 300. A clue counts most, above all
+ * one that names overlapping operations, and then a short list of changes.
+ */
+export function rateExplanation({ explanation }: NonLinearizableKeyReport): number {
+  if (explanation === undefined) return 0;
+  const { clue, changes, omittedChanges } = explanation;
+  const count = changes.length + omittedChanges;
+  const brevity = Math.ceil(100 / (count === 0 ? 3 : Math.max(1, count - 1)));
+  if (clue === null) return brevity;
+  return brevity + (clue.type === 'conflict' || clue.overlapping.length > 0 ? 200 : 100);
 }
 
 function isStaleReadOnFailedKey(

@@ -12,7 +12,10 @@ export interface PageData {
   readonly explanation: string;
   /** For a run in progress: the link that turns automatic reloading on or off. */
   readonly following?: { readonly text: string; readonly href: string };
-  /** Lines that describe the run's setup and totals. */
+  /** The warning of a planted bug. */
+  readonly warning?: string;
+  readonly figures: readonly KeyFigure[];
+  /** Lines that describe the run's setup. */
   readonly facts: readonly string[];
   /** The first diagnosis is the subject of the headline and of the first timeline. */
   readonly diagnoses: readonly DiagnosisBox[];
@@ -41,7 +44,7 @@ export interface SideBySideData {
   readonly settings: Table;
 }
 
-export interface SideBySideRun extends Pick<PageData, 'headline' | 'tone' | 'facts'> {
+export interface SideBySideRun extends Pick<PageData, 'headline' | 'tone' | 'warning' | 'facts'> {
   readonly name: string;
   readonly href: string;
   /** Times count from the run's first operation. */
@@ -55,17 +58,28 @@ export const SEVERITY_SYMBOLS: Readonly<Record<VerdictSeverity, string>> = {
   doubt: '?',
 };
 
+/** One tile, such as `620` with the label `ok/s`. */
+export interface KeyFigure {
+  readonly label: string;
+  readonly value: string;
+  readonly note?: string;
+}
+
 export interface DiagnosisBox {
   readonly title: string;
   readonly summary: string;
   readonly tone: VerdictSeverity;
   readonly counts: string;
-  readonly explanation: string;
+  /** Null if the summary contains it. */
+  readonly explanation: string | null;
   /** The cells of each operation, and its line in `history.jsonl`. */
   readonly operations: readonly { readonly cells: readonly string[]; readonly line: number }[];
+  /** The facts that the summary does not state. */
   readonly facts: readonly string[];
   readonly faults: readonly { readonly number: number; readonly text: string }[];
   readonly typicalCause: string | null;
+  /** What the faults and the other keys of the run suggest. */
+  readonly circumstances?: string;
 }
 
 export interface FindingBox {
@@ -248,14 +262,15 @@ export interface OutageInterval {
 export interface ViolationTimelineData {
   /** The title of the diagnosis, or the key. */
   readonly label: string;
-  readonly explanation: string;
+  /** Null if the page states it above the timeline. */
+  readonly explanation: string | null;
+  /** The state before, the changes, the impossible result and the possible ones. */
+  readonly rows: readonly TimelineExplanationRow[];
   /** Further details from the checker, one per line. */
   readonly notes: readonly string[];
   readonly operations: readonly TimelineOperation[];
-  /** The history lines of the last operations in the longest valid linearization. */
-  readonly order: readonly number[];
-  /** The line of the operation that cannot be linearized. */
-  readonly culprit: number;
+  /** The states of the longest legal order, to which operations refer by index. Empty in older results. */
+  readonly states: readonly TimelineState[];
   /** The faults that were active around the violation. `begin` and `end` are history positions. */
   readonly faults: readonly {
     readonly name: string;
@@ -268,6 +283,30 @@ export interface ViolationTimelineData {
     readonly endNs: number | null;
   }[];
 }
+
+export interface TimelineExplanationRow {
+  /** Empty if the row continues the previous one. */
+  readonly label: string;
+  /** The `begin` of the row's operation. */
+  readonly begin?: number;
+  readonly text: string;
+  readonly note?: string;
+}
+
+export interface TimelineState {
+  readonly text: string;
+  /** For a large state, its difference from the state before it. */
+  readonly change?: string;
+}
+
+/** The timelines of a page other than the report of a run. */
+export interface EmbeddedTimelineData {
+  readonly violations: readonly ViolationTimelineData[];
+  readonly nodes: TimelineNodes;
+}
+
+/** The roles and the log lines that a timeline shows below its operations. */
+export type TimelineNodes = Pick<ChartData, 'lanes' | 'logLines' | 'logLinesLeftOut'>;
 
 export interface TimelineOperation {
   /** The line of the invocation in `history.jsonl`, from 1; negative for a synthetic operation. */
@@ -288,6 +327,27 @@ export interface TimelineOperation {
   readonly isProof: boolean;
   /** True if the operation is in the counterexample but the proof does not need its result. */
   readonly isWeak: boolean;
+  /** The operation observes the violation. */
+  readonly isCulprit?: true;
+  /** The explanation lists the operation as a change, even if the order does not contain it. */
+  readonly isExplained?: true;
+  /** The position among the drawn operations of the longest legal order, from 1. */
+  readonly place?: number;
+  /** The effect at `place`, or else directly after the order. Absent if the check has not tried it. */
+  readonly step?: TimelineStep;
+}
+
+export interface TimelineStep {
+  /** An index into `states`. */
+  readonly before: number;
+  /** Absent if the operation is rejected, or leaves the state as it is. */
+  readonly after?: number;
+  /** Why the operation cannot come next. */
+  readonly rejection?: string;
+  /** No legal order gets past this operation. */
+  readonly endsOrder?: true;
+  /** The operation completed after the violation, so the order disregards its result. */
+  readonly isResultIgnored?: true;
 }
 
 /** The evidence of a check. It is the only markup in the data and is already escaped. */

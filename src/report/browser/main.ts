@@ -4,7 +4,9 @@ import { drawEmbeddedChart } from './svg-chart.ts';
 import type { ChartData, PageData, SideBySideData } from './data.ts';
 import { createHtmlElement, renderList, createTitledSection } from './dom.ts';
 import {
+  renderFacts,
   renderFindingsSection,
+  renderKeyFigures,
   renderVerdictHeader,
   renderVerdictSection,
   renderMessagesSection,
@@ -17,7 +19,7 @@ import {
   renderStaleReads,
   renderTables,
 } from './tables.ts';
-import { renderViolations } from './violations.ts';
+import { drawEmbeddedTimeline, renderViolations } from './violations.ts';
 import { SyncedTimeCharts } from './time-axis.ts';
 
 const text = document.getElementById('data')?.textContent;
@@ -27,6 +29,7 @@ if (text !== undefined) {
   document.body.append(...('runs' in data ? renderSideBySide(data) : renderRunPage(data)));
 }
 document.querySelectorAll<HTMLElement>('[data-chart]').forEach(drawEmbeddedChart);
+document.querySelectorAll<HTMLElement>('[data-timeline]').forEach(drawEmbeddedTimeline);
 document.querySelectorAll<HTMLTableElement>('table.sortable').forEach(makeTableSortable);
 document.querySelectorAll<HTMLElement>('.command > code').forEach(addCopyButton);
 // The anchor did not exist yet when the browser tried to scroll to it.
@@ -35,11 +38,19 @@ if (/^#[a-z]+(-\d+)?$/.test(hash) && !hash.startsWith('#line-')) {
   document.querySelector(hash)?.scrollIntoView();
 }
 
+/** The evidence of a violation stands directly below the verdict, before the figures of the run. */
 function renderRunPage(run: PageData): readonly HTMLElement[] {
+  const { explanation, following, diagnoses, violations } = run;
+  const circumstances = diagnoses[0]?.circumstances;
+  const figures = [renderKeyFigures(run), ...renderFacts(run.facts)];
+  const isViolated = diagnoses.length + violations.length > 0;
+  const evidence = [renderVerdictSection(run), renderViolations(run), renderDiagnoses(run)].filter(
+    (part) => part !== undefined,
+  );
   const parts = [
-    renderDiagnoses(run),
-    renderVerdictSection(run),
-    renderViolations(run),
+    isViolated && figures.some(Boolean)
+      ? createTitledSection('figures', 'Key figures', ...figures)
+      : undefined,
     renderMessagesSection(run),
     renderFindingsSection(run),
     ...renderTimeCharts(run.charts),
@@ -48,10 +59,13 @@ function renderRunPage(run: PageData): readonly HTMLElement[] {
     renderSettings(run),
     renderCommandsAndFileLinks(run),
   ].filter((part) => part !== undefined);
-  const links = parts.map((part) =>
+  const links = [...evidence, ...parts].map((part) =>
     createHtmlElement('a', { href: `#${part.id}` }, part.querySelector('h2')?.textContent ?? ''),
   );
-  const { explanation, following } = run;
+  const nav =
+    parts.length > 1
+      ? createHtmlElement('nav', { 'aria-label': 'Sections of this page' }, ...links)
+      : undefined;
   const reloadLink =
     following &&
     createHtmlElement('p', {}, createHtmlElement('a', { href: following.href }, following.text));
@@ -59,11 +73,17 @@ function renderRunPage(run: PageData): readonly HTMLElement[] {
     renderVerdictHeader(
       run,
       renderLeadingDiagnosis(run),
-      createHtmlElement('p', { class: run.diagnoses.length > 0 ? '' : 'verdict' }, explanation),
+      circumstances && createHtmlElement('p', {}, circumstances),
+      createHtmlElement('p', { class: diagnoses.length > 0 ? 'fact' : 'verdict' }, explanation),
       reloadLink,
+      ...(isViolated ? [] : figures),
     ),
-    createHtmlElement('nav', { 'aria-label': 'Sections of this page' }, ...links),
-    createHtmlElement('main', {}, ...parts),
+    createHtmlElement(
+      'main',
+      {},
+      ...(isViolated ? [...evidence, nav] : [nav, ...evidence]),
+      ...parts,
+    ),
   ];
 }
 

@@ -1,6 +1,11 @@
 import type { Operation, ReportedAnomaly } from '../../../../checker/index.ts';
 import { asArrayOrEmpty } from '../../../../checker/internal.ts';
-import type { NonLinearizableKeyReport, ReportedOperation } from '../../../results/verdict.ts';
+import { summarizeExplanation } from '../../../results/explanation.ts';
+import {
+  type NonLinearizableKeyReport,
+  rateExplanation,
+  type ReportedOperation,
+} from '../../../results/verdict.ts';
 import { isRead } from '../relaxation.ts';
 import type { ViolationGroup } from '../violation.ts';
 import type { PatternMatch, PatternMatcher } from './patterns.ts';
@@ -31,6 +36,7 @@ export function tallyFromCounterexample(
   count: number,
   failure: NonLinearizableKeyReport | undefined,
   matcher: PatternMatcher,
+  isCustomModel: boolean,
 ): DiagnosisTally {
   if (failure === undefined) {
     const example = {
@@ -51,9 +57,13 @@ export function tallyFromCounterexample(
     byRole ??
     matcher.withoutPattern(proof, isForeignRelease(failure) ? 'foreign-release' : undefined);
   const completions = proof.map(({ returnTime }) => returnTime).filter(Number.isFinite);
+  // For a custom model, the checker's sentence names only the impossible result.
   const example = (): DiagnosisExample => ({
     key,
-    ...describeMatch(match, failure.sentence),
+    ...describeMatch(
+      match,
+      (isCustomModel ? summarizeExplanation(failure) : undefined) ?? failure.sentence,
+    ),
     operations: listProofOperations(failure, true).map((one) =>
       toDiagnosedOperation(one, one.description),
     ),
@@ -61,7 +71,8 @@ export function tallyFromCounterexample(
     faults: listFaultIndexes(matcher, Math.min(...completions), Math.max(...completions)),
   });
   // An example from a classification rule names the missed write, and is therefore preferred.
-  const rank = -Number.MAX_SAFE_INTEGER / 2 - failure.couldNotPlace.id;
+  const merit = rateExplanation(failure) * 2 ** 32 - failure.couldNotPlace.id;
+  const rank = merit - Number.MAX_SAFE_INTEGER / 2;
   return { name: match.name, count, rank, example };
 }
 
