@@ -20,7 +20,7 @@ export function findClue(
   describe: (state: Json) => string,
 ): LocatedClue | undefined {
   const ignored = recent.steps.filter(({ operation, recorded }) => operation !== recorded);
-  const misfits = [
+  const rejected = [
     ...ignored.map(({ recorded }) => recorded),
     ...recent.unplaced.filter(
       (one) => !recent.isRead(one) && recent.step(recent.state, one) === REJECTED,
@@ -29,22 +29,22 @@ export function findClue(
   return (
     findConflict(recent, [recent.culprit], describe) ??
     findLostChange(recent, true) ??
-    findConflict(recent, misfits, describe) ??
+    findConflict(recent, rejected, describe) ??
     findLostChange(recent, false)
   );
 }
 
-/** Finds the last change of the order that excludes one of the misfits, and is excluded by it. */
+/** Finds the last change of the order that excludes one of the rejected operations, and is excluded by it. */
 function findConflict(
   recent: RecentHistory,
   all: readonly Operation[],
   describe: (state: Json) => string,
 ): LocatedClue | undefined {
-  const misfits = all.filter(({ outcome }) => outcome === 'ok');
+  const rejected = all.filter(({ outcome }) => outcome === 'ok');
   for (const [from, step] of [...recent.steps.entries()].reverse()) {
     const { operation: change, before, after } = step;
     if (!step.isChange || change.outcome !== 'ok' || change.id < 0) continue;
-    const rival = misfits.find((one) => {
+    const rival = rejected.find((one) => {
       if (!areOverlapping(one, change) || recent.step(after, one) !== REJECTED) return false;
       const instead = recent.change(before, one);
       return instead !== undefined && recent.step(instead, change) === REJECTED;

@@ -28,10 +28,9 @@ export function showState(
   if (previous === undefined || !isData || text.length <= SHORT_STATE_LENGTH_MAX) return { text };
   const [a, b] = [previous, state].map((one) => model.reportState?.(one) ?? one) as [Json, Json];
   if (!haveSameForm(a, b)) return { text };
-  const found = listChanges(a, b, '')
-    .take(DIFFERENCES_MAX + 1)
-    .toArray();
-  if (found.length > DIFFERENCES_MAX) found[DIFFERENCES_MAX] = '…';
+  const found: string[] = [];
+  for (const change of listChanges(a, b, ''))
+    if (found.push(found.length < DIFFERENCES_MAX ? change : '…') > DIFFERENCES_MAX) break;
   return found.length === 0 ? { text } : { text, change: limitLength(found.join(', ')) };
 }
 
