@@ -37,8 +37,10 @@ async function launch() {
     clusterId: 'one-way',
   });
   onTestFinished(() => cluster[Symbol.asyncDispose]());
-  const status = async (node: NodeId): Promise<NodeStatus> =>
-    defined(await target.probe(cluster.url(node), SECOND), `${node} responds`);
+  const status = async (node: NodeId): Promise<NodeStatus> => {
+    const probed = await target.probe(cluster.url(node), SECOND);
+    return defined('failure' in probed ? undefined : probed, `${node} responds`);
+  };
   const agreed = (nodes: readonly NodeId[]) =>
     until(async () => {
       const all = await Promise.all(nodes.map(status));

@@ -1,13 +1,14 @@
 import { fileURLToPath } from 'node:url';
 import type {
   NodeStatus,
+  ProbeFailure,
   Role,
   ConsistencyPromise,
   LaunchableTarget,
   Target,
 } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { Connection } from '../http/connection.ts';
+import { Connection, type HttpExchangeResult } from '../http/connection.ts';
 import { requireProgram } from '../install/find.ts';
 import { tryParseJson } from '../responses.ts';
 import { connectTo, SUPPORTED_MODELS } from './client.ts';
@@ -128,15 +129,18 @@ export class ConsulStatusProber {
     return this.#names.get(url);
   }
 
-  async probe(url: string, timeoutNs: number): Promise<NodeStatus | undefined> {
+  async probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined> {
     await using first = new Connection(url);
     await using second = new Connection(url);
     const leaderAddress = fetchJsonIfOk(second, '/v1/status/leader', timeoutNs);
-    const self = (await fetchJsonIfOk(first, '/v1/agent/self', timeoutNs)) as
-      | AgentSelfResponse
-      | undefined;
+    const result = await first.sendAndReadResponse(
+      { method: 'GET', path: '/v1/agent/self' },
+      timeoutNs,
+    );
     return (
-      this.#parseAgentStatus(url, self) ?? this.#inferStatusFromLeader(url, await leaderAddress)
+      this.#parseAgentStatus(url, parseJsonIfOk(result) as AgentSelfResponse | undefined) ??
+      this.#inferStatusFromLeader(url, await leaderAddress) ??
+      (result.type === 'never-sent' ? { failure: result.error } : undefined)
     );
   }
 
@@ -176,6 +180,9 @@ async function fetchJsonIfOk(
   path: string,
   timeoutNs: number,
 ): Promise<unknown> {
-  const result = await connection.sendAndReadResponse({ method: 'GET', path }, timeoutNs);
+  return parseJsonIfOk(await connection.sendAndReadResponse({ method: 'GET', path }, timeoutNs));
+}
+
+function parseJsonIfOk(result: HttpExchangeResult): unknown {
   return result.type === 'answer' && result.status === 200 ? tryParseJson(result.body) : undefined;
 }

@@ -69,7 +69,7 @@ async function launch(isInContainers: boolean) {
 
 function waitUntilServing(cluster: Cluster, node: NodeId): Promise<void> {
   return vi.waitFor(
-    async () => expect(await target.probe(cluster.url(node), SECOND)).toBeDefined(),
+    async () => expect(await target.probe(cluster.url(node), SECOND)).toHaveProperty('role'),
     { timeout: 30_000, interval: 50 },
   );
 }
@@ -78,7 +78,7 @@ function waitUntilServing(cluster: Cluster, node: NodeId): Promise<void> {
 function waitUntilCaughtUp(cluster: Cluster, node: NodeId): Promise<void> {
   const applied = async (one: NodeId): Promise<number> => {
     const status = await target.probe(cluster.url(one), SECOND);
-    return (status !== undefined && 'lastApplied' in status && status.lastApplied) || 0;
+    return ('lastApplied' in status && status.lastApplied) || 0;
   };
   return vi.waitFor(
     async () => {
@@ -140,6 +140,6 @@ async function refusesOrRepairs(isInContainers: boolean): Promise<void> {
   const fault = await damage.damage([n2], 'snapshot');
   expect(fault.looks).toMatchObject([{ done: 'snapshot', answer: 'served' }]);
   await fault[Symbol.asyncDispose]();
-  expect(await target.probe(cluster.url(n2), SECOND)).toBeDefined();
+  expect(await target.probe(cluster.url(n2), SECOND)).toHaveProperty('role');
   expect(exits).toEqual([]);
 }

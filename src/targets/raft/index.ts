@@ -6,6 +6,7 @@ import type {
   LaunchRequest,
   LaunchSpec,
   NodeStatus,
+  ProbeFailure,
   Role,
   Target,
   TargetVersions,
@@ -57,7 +58,7 @@ const HUNT_SETTINGS: HuntSettings = {
 
 export interface RaftTarget extends Target {
   launch(request: LaunchRequest): LaunchSpec;
-  probe(url: string, timeoutNs: number): Promise<NodeStatus | undefined>;
+  probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure>;
 }
 
 /**
@@ -201,12 +202,16 @@ async function serverVersion(url: string, timeoutNs: number): Promise<string | u
   return typeof version === 'string' ? version : undefined;
 }
 
-async function probeNodeStatus(url: string, timeoutNs: number): Promise<NodeStatus | undefined> {
-  const status = await getJson(url, '/status', timeoutNs);
+async function probeNodeStatus(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure> {
+  const result = await sendOnNewConnection(url, { method: 'GET', path: '/status' }, timeoutNs);
+  if (result.type !== 'answer') return { failure: result.error };
+  if (result.status !== 200) return { failure: `GET /status returned status ${result.status}` };
+  const status = parseJsonObject(result.body) ?? {};
+  const foreign = { failure: 'GET /status did not return the status of a raft node' };
   const { id, leader, pid, term, commitIndex, lastApplied } = status;
   const role = RAFT_ROLES.find((known) => known === status['role']);
-  if (role === undefined || typeof id !== 'string' || typeof term !== 'number') return undefined;
-  if (typeof commitIndex !== 'number' || typeof lastApplied !== 'number') return undefined;
+  if (role === undefined || typeof id !== 'string' || typeof term !== 'number') return foreign;
+  if (typeof commitIndex !== 'number' || typeof lastApplied !== 'number') return foreign;
   return {
     id,
     role,

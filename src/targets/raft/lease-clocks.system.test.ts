@@ -34,7 +34,7 @@ test.runIf(hasEngine)(
       return vi.waitFor(async () => {
         const all = await Promise.all(nodes.map((node) => target.probe(cluster.url(node), SECOND)));
         return defined(
-          nodes[all.findIndex((one) => one?.role === 'leader')],
+          nodes[all.findIndex((one) => 'role' in one && one.role === 'leader')],
           'a node is the leader',
         );
       }, WAIT_OPTIONS);

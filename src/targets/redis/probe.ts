@@ -41,18 +41,26 @@ export class RedisStatusProber {
     this.#names.set(address.toLowerCase(), node);
   }
 
-  probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined> {
-    return this.#connections.lend(url, timeoutNs, (...args) => this.#readStatus(url, ...args));
+  async probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined> {
+    // A connection closes only if its probe returns nothing.
+    let unsent: ProbeFailure | undefined;
+    const onUnsent = (failure: string): void => void (unsent ??= { failure });
+    const status = await this.#connections.lend(url, timeoutNs, (...args) =>
+      this.#readStatus(url, ...args, onUnsent),
+    );
+    return status ?? unsent;
   }
 
   async #readStatus(
     url: string,
     connection: Connection,
     timeoutNs: number,
+    onUnsent: (error: string) => void,
   ): Promise<NodeStatus | ProbeFailure | undefined> {
     const leftNs = makeRemainingTimeGetter(timeoutNs);
     const send: SendCommand = async (...items) => {
       const result = await connection.sendAndReadReply(items, leftNs());
+      if (result.type === 'never-sent') onUnsent(result.error);
       return result.type === 'reply' ? result.reply : null;
     };
     // A server that is loading its data responds to INFO but rejects PING.

@@ -8,7 +8,7 @@ export const target: TargetDefinition = {
   functions: ['read', 'write', 'cas'],
   promises: () => ({ consistency: 'linearizable' }),
   probe: async (url, timeoutNs) =>
-    (await raft.probe(url, timeoutNs)) === undefined ? undefined : {},
+    'failure' in (await raft.probe(url, timeoutNs)) ? undefined : {},
   connect(url, options) {
     const client = raft.connect(url, { ...options, readMode: 'linearizable' });
     return {

@@ -25,7 +25,10 @@ export const target: TargetDefinition = {
     const { command, args, env } = raft.launch({ ...request, settings });
     return { command, args: share === 'none' ? args : ['--import', slower.href, ...args], env };
   },
-  probe: (url, timeoutNs) => raft.probe(url, timeoutNs),
+  async probe(url, timeoutNs) {
+    const status = await raft.probe(url, timeoutNs);
+    return 'failure' in status ? undefined : status;
+  },
   connect(url, options) {
     const client = raft.connect(url, { ...options, readMode: 'linearizable' });
     const share = options.readMode === 'delayed' ? PLANTED_DELAY_SHARE : 0;
