@@ -4,7 +4,7 @@ import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { usageError } from '../lib/failure-message.ts';
 import { addLayeredHelp } from './help/layered-help.ts';
 import { printFatalError, expectJson } from './output.ts';
-import { findSynonym } from './synonyms.ts';
+import { findSynonym, suggestFlags } from './synonyms.ts';
 
 /**
  * Parses a command line, runs its command, and returns the exit code. It prints every error.
@@ -57,6 +57,10 @@ function reportParserExit(error: CommanderError, command: Command): ExitCode {
 
 function describeParserError(error: CommanderError, command: Command): string {
   const message = error.message.replace(/^error: /, '');
+  if (error.code === 'commander.excessArguments') {
+    const flags = suggestFlags(command, command.args.slice(command.registeredArguments.length));
+    return flags === undefined ? message : `${message}\n(Did you mean ${flags}?)`;
+  }
   // Commander has the unknown word only in its message.
   const [line, word = ''] = /^unknown (?:option|command) '([^'=]+).*/.exec(message) ?? [];
   const synonym = findSynonym(command, word);

@@ -9,6 +9,12 @@ test.each([
   ['nightly --duration 1m', '--budget'],
   ['bench --budget 1m', '--duration'],
   ['run --workloda set', '--workload'],
+  ['run ./target.ts', '--target ./target.ts'],
+  ['hunt ./workload.ts store.mjs', '--workload ./workload.ts --target store.mjs'],
+  ['run --target ./a.ts ./b.ts', '--workload ./b.ts'],
+  ['run redis://user:secret@127.0.0.1', '--endpoints URL'],
+  ['run ./target.ts quickly', undefined],
+  ['ls ./target.ts', undefined],
   ['ls --faults', undefined],
   ['check history.jsonl --duration 1m', undefined],
 ])('the error of gong %s suggests %s', async (line, name) => {

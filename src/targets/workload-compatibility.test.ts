@@ -55,3 +55,15 @@ test('the error for a target that supports no workload lists the operations that
     expect.objectContaining({ code: 'GONG-E147', why: expect.stringContaining('write, cas') }),
   );
 });
+
+test('a target file with functions of its own is told to pass a workload file', () => {
+  const target = { ...targetWithFunctions('deposit', 'balance'), hasCustomClients: true };
+  expect(() => choose(target)).toThrow(
+    expect.objectContaining({
+      code: 'GONG-E147',
+      why: expect.stringContaining('no built-in workload calls deposit'),
+      fix: expect.stringContaining('pass your workload file as --workload'),
+    }),
+  );
+  expect(() => choose(target, 'register')).toThrow('--workload register');
+});

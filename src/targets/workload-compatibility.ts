@@ -40,11 +40,25 @@ export function chooseWorkload(
   const workload = (requested === undefined ? [...workloads.values()] : substitutes).find(
     (one) => findWorkloadMismatch(target, promise, one) === undefined,
   );
-  if (workload === undefined) throw mismatch;
+  if (workload === undefined)
+    throw (requested ? undefined : explainOwnFunctions(target)) ?? mismatch;
   return {
     workload,
     workloadNote: `using workload ${workload.name}, because ${mismatch.message}: ${mismatch.why}`,
   };
+}
+
+/** Returns an error for a target with functions of its own, which only a workload file can call. */
+function explainOwnFunctions(target: Target): UserError | undefined {
+  const builtIn = new Set([...namedWorkloads.values()].flatMap(({ functions }) => functions));
+  const own = target.functions.filter((f) => !builtIn.has(f));
+  if (target.hasCustomClients !== true || own.length === 0) return undefined;
+  return usageError({
+    code: 'GONG-E147',
+    what: `${target.name} supports no built-in workload`,
+    why: `the target's clients support ${target.functions.join(', ')}, and no built-in workload calls ${own.join(', ')}`,
+    fix: 'pass your workload file as --workload, such as --workload ./workload.ts (docs/guides/custom-workloads.md)',
+  });
 }
 
 /**

@@ -199,7 +199,7 @@ export const ERROR_TEXTS: ErrorTexts = {
   E146: ['the code of your file started an operation that failed, and did not handle the error'],
   E147: [
     'the target does not support the workload or --sessions',
-    'choose a workload that gong workloads lists for the target, change --read-mode, or omit --sessions',
+    'choose a workload that gong workloads lists for the target, pass a workload file, change --read-mode, or omit --sessions',
   ],
   E148: [
     'your target has no such setting or rejected it, or --start lacks a setting',
