@@ -442,8 +442,8 @@ test('a gate that fails for too few operations quotes the last error', () => {
     lastError: (f) => (f === 'read' ? 'status 302' : undefined),
   });
   const findExplanation = (gate: string) => gates.find((one) => one.gate === gate)?.sentence;
-  expect(findExplanation('enough-read')).toContain('(last error: status 302)');
-  expect(findExplanation('enough-write')).toContain('saw 0 of 0 in total:');
+  expect(findExplanation('enough-read')).toContain('saw 0 of 1 attempt (last error: status 302)');
+  expect(findExplanation('enough-write')).toContain('saw 0 of 0 attempts:');
 });
 
 test("the final-reads gate mentions a node's log only if Gong has one", () => {

@@ -1,3 +1,4 @@
+import { plural } from '../../lib/text.ts';
 import { parseSteps } from '../../analysis/anomalies/committed-writes.ts';
 import type { Phase, PhaseTracker } from '../../analysis/statistics/phase.ts';
 import type { Invocation } from '../../contracts/client.ts';
@@ -78,8 +79,8 @@ export class OperationGates {
     const least = okMin ?? Math.max(OK_OPERATIONS_MIN, Math.floor(total * share));
     const enough = types.map(([f, counts]) => {
       const sentence =
-        `expected at least ${least} successful ${f} operations, saw ${counts.ok} of ${total} ` +
-        `in total${describeLastError(counts)}: ${alwaysFails(counts) ? '' : 'increase --duration, or '}` +
+        `expected at least ${least} successful ${f} operations, saw ${counts.ok} of ` +
+        `${plural(counts.ok + counts.unsuccessful, 'attempt')}${describeLastError(counts)}: ${alwaysFails(counts) ? '' : 'increase --duration, or '}` +
         'check history.jsonl for why operations fail';
       return checkGate(`enough-${f}`, counts.ok >= least, sentence);
     });

@@ -191,3 +191,13 @@ test.each([
   const restart = fault({ kind: 'rolling', shape, required: ['restarted-in-turn'], seen });
   expect(describeFault(restart)).toContain(text);
 });
+
+test.each([
+  [0, 0, 'no operation on the affected nodes failed'],
+  [0, 1, '1 operation on the affected nodes was delayed'],
+  [1, 0, '1 operation on the affected nodes did not succeed'],
+  [3, 2, '3 operations on the affected nodes did not succeed, 2 were delayed'],
+])('a fault with %d failed and %d delayed operations says: %s', (fail, delayed, text) => {
+  const victimOperations = { ok: 10, fail, info: 0, servedElsewhere: 0, delayed };
+  expect(describeFault(fault({ victimOperations }))).toContain(`: ${text}`);
+});

@@ -29,10 +29,12 @@ export function describeFault(fault: FaultRecord): string {
     fault.isAudit === true
       ? 'part of the audit'
       : fault.custom === undefined
-        ? `${fail + info} operations on the affected nodes did not succeed`
+        ? describeVictimOperations(fail + info, delayed)
         : 'a custom fault',
     fault.onlyReads === true ? 'they got only reads' : undefined,
-    delayed > 0 ? `${delayed} were delayed` : undefined,
+    delayed > 0 && (fault.isAudit === true || fault.custom !== undefined)
+      ? `${plural(delayed, 'operation')} delayed`
+      : undefined,
     ...fault.required.flatMap((name) => evidence.get(name)?.describeObserved?.(fault) ?? []),
     election === null
       ? undefined
@@ -95,4 +97,13 @@ export function describeActiveFaults(faults: readonly FaultWindow[]): string {
   return faults.length === 0
     ? 'no fault was active'
     : `during ${faults.map((fault) => describeActiveFault(fault)).join(' and ')}`;
+}
+
+/** @param unsuccessful - the operations that ended as `fail` or `info` */
+function describeVictimOperations(unsuccessful: number, delayed: number): string {
+  const were = `${delayed === 1 ? 'was' : 'were'} delayed`;
+  const onNodes = (count: number): string => `${plural(count, 'operation')} on the affected nodes`;
+  if (unsuccessful > 0)
+    return `${onNodes(unsuccessful)} did not succeed${delayed > 0 ? `, ${delayed} ${were}` : ''}`;
+  return delayed > 0 ? `${onNodes(delayed)} ${were}` : 'no operation on the affected nodes failed';
 }
