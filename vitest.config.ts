@@ -26,7 +26,8 @@ const projects = TIERS.map((tier, index): TestProjectInlineConfiguration => ({
     ...tier,
     sequence: { groupOrder: index },
     // In GitHub Actions, the commands under test would otherwise report to the job.
-    env: { GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '' },
+    // Lines about waits would make their output depend on the speed of the machine.
+    env: { GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '', GONG_LOG_WAITS: '0' },
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
     // Node's own loader is faster than Vite's, and each worker loads a module only once.

@@ -1,6 +1,7 @@
 import { assertNever } from '../lib/assert.ts';
 import type { ExitCode } from '../lib/exit-codes.ts';
-import { canRedrawInPlace, RedrawableTerminalLines } from '../report/text/live-block.ts';
+import { canRedrawInPlace } from '../report/text/live-block.ts';
+import { ProgressDisplay } from '../report/text/progress-display.ts';
 import type { OutputStream } from '../report/text/terminal.ts';
 import { rememberPage } from './open-page.ts';
 import { abortOnSignals } from './signals.ts';
@@ -30,20 +31,21 @@ export async function executeExperiment(
   const { stdout } = process;
   const isJson = flags.json === true;
   const isLive = canRedrawInPlace(stderr, flags);
-  const block = new RedrawableTerminalLines(stderr);
+  using display = new ProgressDisplay(stderr, isLive);
   const controller = new AbortController();
   let handlers: Disposable | undefined;
   const onEvent = (event: ExperimentEvent): unknown => {
     switch (event.type) {
       case 'start':
+        display.showWaitsAtOnce();
         // Until now, a signal ends the process at once, even if a target file never returns.
-        return (handlers ??= abortOnSignals(controller, () => block.printAbove(event.abortNote)));
+        return (handlers ??= abortOnSignals(controller, () => display.print(event.abortNote)));
       case 'note':
-        return block.printAbove(render(event.text, stderr));
+        return display.print(render(event.text, stderr));
       case 'progress':
-        return isLive ? block.draw(event.lines) : stderr.write(render(event.logText, stderr));
+        return display.showProgress(event.lines, render(event.logText, stderr));
       case 'text': {
-        block.erase();
+        display.erase(!stdout.isTTY);
         if (isJson) return undefined;
         const text = render(event.text, stdout);
         return sendToCaller({ type: 'text', text }) || stdout.write(text);
@@ -51,22 +53,23 @@ export async function executeExperiment(
       case 'result':
         return isJson || hasCaller() ? printJson(event.json) : undefined;
       case 'annotations':
+        display.erase(!stdout.isTTY);
         // GitHub's runner reads both streams, so annotations can avoid corrupting JSON output.
         return (isJson ? stderr : stdout).write(event.text);
       case 'page':
         sendToCaller(event);
         return rememberPage(event.file);
       case 'error':
-        block.erase();
+        display.erase();
         return printError(event.error, flags.verbose === true, event.log);
       default:
         return assertNever(event);
     }
   };
   try {
-    return (await experiment({ signal: controller.signal, onEvent, isLive })).exit;
+    const showWait = display.showWait.bind(display);
+    return (await experiment({ signal: controller.signal, onEvent, isLive, showWait })).exit;
   } finally {
-    block.erase();
     handlers?.[Symbol.dispose]();
   }
 }

@@ -11,7 +11,7 @@ import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { installShutdownHandlers } from './signals.ts';
 import type { JsonFlag } from './run-args.ts';
-import { printJson } from './output.ts';
+import { printJson, waitOnStderr, openLog } from './output.ts';
 
 export interface ImageBuildFlags {
   readonly from?: ImageBuildMethod;
@@ -39,16 +39,18 @@ export async function runImageBuildCommand(
   flags: ImageBuildFlags,
 ): Promise<ExitCode> {
   const wanted = names.length === 0 ? listImageNames() : [...new Set(names.map(parseImageName))];
-  const engine = await connectEngine();
+  const engine = await waitOnStderr('connecting to the container engine', flags, connectEngine());
   using signals = installShutdownHandlers('no more images will be built');
+  using log = openLog();
   const made: Image[] = [];
   try {
     for (const name of wanted) {
+      using _wait = log.showWait(`building the image ${name}`);
       const image = await ensureImage(engine, name, {
         source: flags.from,
         isForced: flags.fresh === true || flags.from !== undefined,
         signal: signals.signal,
-        onProgress: (line) => void process.stderr.write(`${line}\n`),
+        onProgress: (line) => log.print(`${line}\n`),
       });
       made.push(image);
       process.stderr.write(`${name}: ${image.isNew ? 'built' : 'up to date'}\n`);
@@ -62,7 +64,7 @@ export async function runImageBuildCommand(
 }
 
 export async function runImageListCommand(flags: JsonFlag): Promise<ExitCode> {
-  const engine = await connectEngine();
+  const engine = await waitOnStderr('connecting to the container engine', flags, connectEngine());
   const found = await Promise.all(listImageNames().map((name) => findImage(engine, name)));
   const images = found.filter((image) => image !== undefined);
   await printImages(engine, listImageNames(), images, flags.json === true);

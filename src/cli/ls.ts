@@ -10,7 +10,7 @@ import { parseIntegerFlag } from '../plan/flags/flag-values.ts';
 import { formatForTerminal, type OutputStream } from '../report/text/terminal.ts';
 import { formatTable } from '../report/text/table.ts';
 import { formatListedExit } from '../report/list.ts';
-import { printJson } from './output.ts';
+import { printJson, waitOnStderr } from './output.ts';
 
 export interface ListFlags {
   readonly resultsDir: string;
@@ -22,10 +22,16 @@ export interface ListFlags {
 
 export async function runListCommand(flags: ListFlags): Promise<ExitCode> {
   const limit = parseIntegerFlag('--limit', flags.limit, { min: 1, max: 1_000_000 });
-  const list = await listRuns(flags.resultsDir, limit);
+  const list = await waitOnStderr(
+    'reading the stored runs',
+    flags,
+    listRuns(flags.resultsDir, limit),
+  );
   const isRunsOnly = flags.json === true && flags.all !== true;
   // A benchmark is a run, and is listed as one.
-  const all = isRunsOnly ? [] : await listResults(flags.resultsDir);
+  const all = isRunsOnly
+    ? []
+    : await waitOnStderr('reading the other results', flags, listResults(flags.resultsDir));
   const others = all.filter(({ kind }) => kind !== 'benchmark');
   const shown = others.slice(0, limit);
   const { runs, total } = list;

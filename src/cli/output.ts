@@ -6,6 +6,9 @@ import {
   formatErrorForTerminal,
   formatStack,
 } from '../lib/failure-message.ts';
+import { canRedrawInPlace } from '../report/text/live-block.ts';
+import { ProgressDisplay } from '../report/text/progress-display.ts';
+import { wrapErrorText } from '../report/text/terminal.ts';
 import { SEND_ERRORS_ENV_VAR, toRunError } from '../report/text/print-failure.ts';
 
 /** True while a command with `--json` has printed no JSON. */
@@ -39,10 +42,30 @@ export function printJson(document: object): void {
   isJsonDue = false;
 }
 
+/** Returns a display that redraws nothing, for work during which other code prints. */
+export function openLog(): ProgressDisplay {
+  return new ProgressDisplay(process.stderr, false);
+}
+
+/** Like `waitFor`, for a command that is no experiment. The work must print nothing. */
+export async function waitOnStderr<T>(
+  what: string,
+  flags: { readonly json?: boolean | undefined },
+  work: Promise<T>,
+): Promise<T> {
+  using display = new ProgressDisplay(process.stderr, canRedrawInPlace(process.stderr, flags));
+  display.showWait(what);
+  return await work;
+}
+
 /** Prints an error, and sends it to a parent that asked for it. `log` names the stack trace file. */
 export function printError(error: unknown, isVerbose: boolean, log?: string): void {
-  const text = formatErrorForTerminal(error, log) + (isVerbose ? formatStack(error) : '');
-  process.stderr.write(defuseWorkflowCommands(text));
+  const [message, stack] = [
+    formatErrorForTerminal(error, log),
+    isVerbose ? formatStack(error) : '',
+  ];
+  const text = message + stack;
+  process.stderr.write(defuseWorkflowCommands(wrapErrorText(message, process.stderr) + stack));
   sendToCaller({ type: 'error', exit: exitCodeOf(error), code: explainError(error).code, text });
   if (process.env[SEND_ERRORS_ENV_VAR] !== '1') return;
   // The callback discards the error of a closed channel.

@@ -136,14 +136,17 @@ function addStoredRunCommands({ program, setExit }: CommandContext): void {
   program
     .command('report')
     .description('regenerate the reports of a result, or write all results as a static site')
-    .argument('<dir>', 'directory of a result, such as results/latest; with --site, of all results')
+    .argument(
+      '[dir]',
+      'directory of a result (default: results/latest); with --site, of all results (default: results)',
+    )
     .option('--site <dir>', 'write the pages of gong serve to this directory as static files')
     .option('--workload <file>', 'workload file whose model checks a run that has no verdict')
     .option('--no-html', 'do not write HTML pages')
     .addOption(createFlag('open'))
     .option('--json', JSON_HELP)
     .addOption(createFlag('verbose'))
-    .action(async (directory: string, flags: ReportFlags) => {
+    .action(async (directory: string | undefined, flags: ReportFlags) => {
       const { runReportCommand } = await import('./report.ts');
       setExit(await runReportCommand(directory, flags));
     });

@@ -10,7 +10,7 @@ import { isRunDirectory } from '../report/index.ts';
 import { rememberPage } from './open-page.ts';
 import { JSON_SCHEMA_VERSION } from '../report/json.ts';
 import { readUnfinishedResult, UNFINISHED_TEXT } from '../results/unfinished.ts';
-import { printJson } from './output.ts';
+import { printJson, waitOnStderr } from './output.ts';
 
 export interface PageFlags {
   readonly html?: boolean;
@@ -31,7 +31,11 @@ export async function exportSite(
       fix: 'omit one of the two options',
     });
   }
-  const { files, problems } = await writeSite(resultsDir, output);
+  const { files, problems } = await waitOnStderr(
+    'writing the site',
+    flags,
+    writeSite(resultsDir, output),
+  );
   for (const line of problems) process.stderr.write(`unreadable  ${escapeToOneLine(line)}\n`);
   const document = { schema: JSON_SCHEMA_VERSION, directory: output, files, missing: problems };
   const index = path.join(output, 'index.html');
@@ -51,7 +55,10 @@ export async function reportOtherResult(directory: string, flags: PageFlags): Pr
   const rethrow = (error: unknown): never => {
     throw error;
   };
-  const files = flags.html === false ? [] : await rewriteResultPages(directory, rethrow);
+  const files =
+    flags.html === false
+      ? []
+      : await waitOnStderr('regenerating the pages', flags, rewriteResultPages(directory, rethrow));
   if (files[0] !== undefined) rememberPage(path.join(directory, files[0]));
   const unfinished = readUnfinishedResult(directory);
   const missing = unfinished === undefined ? [] : [UNFINISHED_TEXT];

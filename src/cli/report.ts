@@ -1,4 +1,6 @@
-import { exitCodeName, readRunRecord, buildReportJson } from '../report/index.ts';
+import { readRunRecord, buildReportJson } from '../report/index.ts';
+import { describeExitCode } from '../report/text/exit.ts';
+import { hasStall } from '../report/text/run-details.ts';
 import { existsSync } from 'node:fs';
 import { rememberPage } from './open-page.ts';
 import { addStalenessSummary } from '../report/run-staleness.ts';
@@ -8,6 +10,7 @@ import { writeJson } from '../results/atomic-file.ts';
 import { toStoredVerdict } from '../results/nothing-proved.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { readDefaultSettings } from '../experiments/run/recorded-settings.ts';
+import { RUN_OPTIONS } from '../lib/options/table.ts';
 import { regenerateReports } from '../report/write.ts';
 import {
   exportSite,
@@ -17,7 +20,7 @@ import {
 } from './report-pages.ts';
 import { sendRunSummary, sendRunEnding } from '../experiments/run/summary.ts';
 import { executeExperiment } from './execute.ts';
-import { printJson } from './output.ts';
+import { printJson, waitOnStderr } from './output.ts';
 
 export interface ReportFlags {
   readonly site?: string;
@@ -33,20 +36,28 @@ export interface ReportFlags {
  * @returns 0 if the files were written, regardless of the run's outcome
  * @throws UserError (`usage`, GONG-E181; `infrastructure`, GONG-E041)
  */
-export async function runReportCommand(directory: string, flags: ReportFlags): Promise<ExitCode> {
+export async function runReportCommand(
+  given: string | undefined,
+  flags: ReportFlags,
+): Promise<ExitCode> {
+  const { default: results } = RUN_OPTIONS.resultsDir;
+  const directory = given ?? (flags.site === undefined ? `${results}/latest` : results);
   if (flags.site !== undefined) return exportSite(directory, flags.site, flags);
   if (holdsOtherResult(directory)) return reportOtherResult(directory, flags);
-  const record = await readWithVerdict(directory, flags.workload);
+  const wait = <T>(work: Promise<T>) => waitOnStderr('regenerating the reports', flags, work);
+  const record = await wait(readWithVerdict(directory, flags.workload));
   const { outcome, manifest, paths } = record;
-  const { problems, keepsReports, ...written } = await regenerateReports(record, {
-    html: flags.html !== false,
-    defaultSettings: await readDefaultSettings(manifest),
-  });
+  const { problems, keepsReports, ...written } = await wait(
+    regenerateReports(record, {
+      html: flags.html !== false,
+      defaultSettings: await readDefaultSettings(manifest),
+    }),
+  );
   const files = [...written.files, ...(await rewritePagesOfRun(directory, flags))];
   const exit =
     outcome === undefined
       ? 'the run did not finish'
-      : `the run exited with ${outcome.exit} (${exitCodeName(outcome.exit)})`;
+      : `the run exited with ${outcome.exit} (${describeExitCode(outcome.exit, hasStall(record))})`;
   const saved = keepsReports
     ? 'the existing reports were left unchanged'
     : `wrote ${files.join(', ')}`;

@@ -21,7 +21,7 @@ import { usageError } from '../lib/failure-message.ts';
 import { installShutdownHandlers } from './signals.ts';
 import { TARGETS } from '../targets/index.ts';
 import type { JsonFlag } from './run-args.ts';
-import { printJson } from './output.ts';
+import { printJson, openLog } from './output.ts';
 import type { ServerPackageSpec } from '../targets/install/programs.ts';
 
 export interface TargetsJson {
@@ -79,9 +79,11 @@ export async function runTargetFetchCommand(
     return EXIT.pass;
   }
   using signals = installShutdownHandlers('stopping the downloads');
-  const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
+  using log = openLog();
+  const onProgress = (line: string): void => log.print(`${line}\n`);
   try {
     for (const program of programs) {
+      using _wait = log.showWait(`fetching ${program.target}`);
       const file = await fetchProgram(program, { signal: signals.signal, onProgress });
       process.stdout.write(`${program.target}: ${file}\n`);
     }

@@ -1,4 +1,5 @@
 import type { ExitCode } from '../lib/exit-codes.ts';
+import type { WaitDetail } from '../report/text/progress-display.ts';
 import { formatForTerminal, type OutputStream } from '../report/text/terminal.ts';
 
 /** Text for people. A function adapts it to the width and colours of its destination. */
@@ -28,6 +29,8 @@ export interface ExperimentControl {
   readonly onEvent: (event: ExperimentEvent) => void;
   /** True if the caller redraws progress in place, and therefore wants it more often. */
   readonly isLive?: boolean;
+  /** Tells the user what the experiment is waiting for, until the result is disposed. */
+  readonly showWait?: ((what: string, detail?: WaitDetail) => Disposable) | undefined;
   /** True inside another experiment, which alone reports to CI. */
   readonly isNested?: boolean;
 }
@@ -57,6 +60,16 @@ export function sendProgress(
   logText = '',
 ): void {
   control.onEvent({ type: 'progress', lines, logText });
+}
+
+/** Shows `what` while the work lasts. */
+export async function waitFor<T>(
+  control: ExperimentControl,
+  what: string,
+  work: Promise<T>,
+): Promise<T> {
+  using _wait = control.showWait?.(what);
+  return await work;
 }
 
 export function sendText({ onEvent }: ExperimentControl, text: EventText): void {

@@ -13,9 +13,10 @@ export async function mergeResults(
 ): Promise<ExperimentResult> {
   // A merge is not interrupted halfway, because it has no partial result.
   control.signal.throwIfAborted();
+  using _wait = control.showWait?.('merging the shards');
   if (directories.some((directory) => findFirstNightlyRun(directory) !== undefined))
     return sendNightlyResult(control, await mergeShards(directories, flags, control));
   if (!directories.some(hasSweep) && directories.some((one) => findBenchmarks(one).length > 0))
-    return mergeBenchShards(directories, flags, control);
-  return runMergeCommand(directories, flags, argv, control);
+    return await mergeBenchShards(directories, flags, control);
+  return await runMergeCommand(directories, flags, argv, control);
 }

@@ -35,7 +35,7 @@ export function startRunJudge(
   options: IsolationJudgeOptions & { readonly usesThreads?: boolean },
 ): LiveHistoryChecker {
   const [mode, { model }] = [chooseRunModelOrIsolation(run), run];
-  const { isWatching, note, usesThreads = true } = options;
+  const { isWatching, note, onViolation, usesThreads = true } = options;
   if (mode.type === 'isolation') {
     const task = makeIsolationTask(path, model, mode);
     return usesThreads
@@ -43,7 +43,7 @@ export function startRunJudge(
       : deferCheck((budget) => new IsolationChecker().judge({ ...task, ...budget }));
   }
   const check = WHOLE_HISTORY_CHECKS.get(model);
-  const startModel = () => new BackgroundJudge({ path, model, isWatching, note });
+  const startModel = () => new BackgroundJudge({ path, model, isWatching, note, onViolation });
   if (needsOf(run).hasInvariants === true)
     return new InvariantJudge(path, model, run.hasModel === true ? startModel() : undefined);
   if (check !== undefined)

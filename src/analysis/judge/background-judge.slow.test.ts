@@ -20,6 +20,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { BackgroundJudge, type BackgroundJudgeOptions } from './background-judge.ts';
 import { judgeFile } from './judge.ts';
 import { stripDurations } from './testing/untimed.ts';
+import type { EstablishedViolation } from './live-judge.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-background-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -105,6 +106,30 @@ test('without isWatching, the background judge reports no violation before its v
   writeFileSync(path, STALE.join(''));
   expect(await judge.verdict()).toMatchObject({ valid: false });
   expect(judge.violated.aborted).toBe(false);
+});
+
+test('an announced violation does not affect the run, and survives an interruption', async () => {
+  const announced: EstablishedViolation[] = [];
+  const { path, judge } = setUpJudge({ onViolation: (one) => void announced.push(one) });
+  await using _judge = judge;
+  writeFileSync(path, STALE.join(''));
+  await until(() => announced.length > 0);
+  // A run that knows of a violation would omit a part of its audit.
+  expect([judge.hasViolation, judge.violated.aborted]).toEqual([false, false]);
+  const { valid, failures } = await judge.verdict({ signal: AbortSignal.abort() });
+  expect([valid, announced]).toMatchObject([false, [{ key: failures[0]?.key }]]);
+});
+
+test.each([
+  [STALE, 1],
+  [VALID, 0],
+])('the final check announces a violation, and only that (%#)', async (history, count) => {
+  let announced = 0;
+  const { path, judge } = setUpJudge({ onViolation: () => void announced++ });
+  await using _judge = judge;
+  writeFileSync(path, history.join(''));
+  await judge.verdict();
+  expect(announced).toBe(count);
 });
 
 test('an interrupted background judge reports unchecked keys as unknown', async () => {

@@ -9,7 +9,7 @@ import { isModulePath } from '../../lib/module-path.ts';
 import { judgeWithCustomModel } from './custom-model-judge.ts';
 import { createWatchCounters, startWatchdog } from './model-watchdog.ts';
 import { judgeFile } from './judge.ts';
-import type { LiveProgressCounts, FirstLiveViolation } from './live-judge.ts';
+import type { EstablishedViolation, LiveProgressCounts, FirstLiveViolation } from './live-judge.ts';
 import type { JudgeVerdict, NonLinearizableKeyReport } from '../../results/verdict.ts';
 import {
   WorkerThreadClient,
@@ -27,6 +27,8 @@ export interface LiveThreadProtocol extends ThreadProtocol {
     readonly model: string;
     /** Whether to check keys before they are finished. */
     readonly isWatching: boolean;
+    /** Whether to look for a first violation to announce, which has no effect on the run. */
+    readonly isPreviewing: boolean;
     /** See `CustomModelThreadProtocol`. */
     readonly watch: Int32Array;
   };
@@ -34,6 +36,7 @@ export interface LiveThreadProtocol extends ThreadProtocol {
   readonly answer: JudgeVerdict;
   readonly progress:
     | { readonly type: 'counts'; readonly counts: LiveProgressCounts }
+    | { readonly type: 'preview'; readonly violation: EstablishedViolation }
     | {
         readonly type: 'violation';
         readonly violation: FirstLiveViolation;
@@ -70,6 +73,8 @@ export interface BackgroundJudgeOptions {
   readonly isWatching?: boolean;
   /** Reports a failure of live checking to the user. */
   readonly note: (text: string) => void;
+  /** Called with the first violation, even if `isWatching` is false. */
+  readonly onViolation?: ((violation: EstablishedViolation) => void) | undefined;
   /** The thread's entry module. Tests replace it. */
   readonly program?: URL;
   /** The heap limit of the thread. Default 512. */
@@ -105,15 +110,19 @@ export class BackgroundJudge implements AsyncDisposable {
   counts: LiveProgressCounts = { lines: 0, timeNs: 0, keysDecided: 0, keysInvalid: 0, keysOpen: 0 };
   /** How long the thread may be silent. There is no limit before `verdict` is called. */
   #silenceNsMax = Infinity;
+  /** Undefined after the first announcement. */
+  #announce: BackgroundJudgeOptions['onViolation'];
 
   constructor(options: BackgroundJudgeOptions) {
     this.#options = options;
     const { path, model, isWatching = false, program = LIVE_WORKER_URL } = options;
     const { heapMebibytesMax = HEAP_MEBIBYTES_MAX } = options;
+    this.#announce = options.onViolation;
+    const isPreviewing = !isWatching && options.onViolation !== undefined;
     this.#thread = new WorkerThreadClient(program, {
       name: 'judge',
       heapMebibytesMax,
-      data: { path, model, isWatching, watch: this.#watch },
+      data: { path, model, isWatching, isPreviewing, watch: this.#watch },
       onProgress: (progress) => this.#handleProgress(progress),
     });
     this.#judged = this.#requestVerdict();
@@ -203,9 +212,15 @@ export class BackgroundJudge implements AsyncDisposable {
 
   #recordViolation(violation: FirstLiveViolation, failure: NonLinearizableKeyReport): void {
     this.#failure = failure;
+    this.#announceOnce(violation);
     if (this.#options.isWatching !== true) return;
     this.violation = violation;
     this.#violated.abort();
+  }
+
+  #announceOnce(violation: EstablishedViolation): void {
+    this.#announce?.(violation);
+    this.#announce = undefined;
   }
 
   /** Stops the thread if it is silent for longer than `patienceNs`. */
@@ -219,6 +234,9 @@ export class BackgroundJudge implements AsyncDisposable {
     switch (progress.type) {
       case 'counts':
         this.counts = progress.counts;
+        break;
+      case 'preview':
+        this.#announceOnce(progress.violation);
         break;
       case 'violation':
         this.#recordViolation(progress.violation, progress.failure);

@@ -27,6 +27,7 @@ import {
 export interface JudgeProgress {
   readonly keysDecided: number;
   readonly keysTotal: number;
+  /** Includes a key whose counterexample the calling thread is still minimizing. */
   readonly keysInvalid: number;
 }
 
@@ -106,7 +107,7 @@ class KeyCheckScheduler implements Disposable {
   #yieldAtNs: number;
   #operationsDone = 0;
   #keysDecided = 0;
-  #keysInvalid = 0;
+  readonly #invalidKeys = new Set<number>();
   readonly #onAbort = (): void => {
     if (this.#queue !== undefined) interruptQueue(this.#queue);
     this.#pool?.shortenWorkerTimeouts();
@@ -256,6 +257,10 @@ class KeyCheckScheduler implements Disposable {
       );
       let step = proving.next();
       while (step.done !== true) {
+        if (step.value === 'refuted') {
+          this.#invalidKeys.add(key);
+          this.#reportProgress();
+        }
         if (now() >= this.#yieldAtNs) await this.#yieldToEventLoop(limits);
         if (this.#isInterrupted()) return;
         step = proving.next();
@@ -316,17 +321,19 @@ class KeyCheckScheduler implements Disposable {
     const before = this.#proved[key];
     this.#proved[key] = mergeKeyResults(before, proved);
     this.#operationsDone += this.#getKeyPartition(key).operations;
-    if (before === undefined) {
-      this.#keysDecided++;
-      if (proved.verdict.valid === false) this.#keysInvalid++;
-    }
+    if (before === undefined) this.#keysDecided++;
+    if (proved.verdict.valid === false) this.#invalidKeys.add(key);
     this.#reportProgress();
   }
 
   #reportProgress(): void {
     const keysTotal = this.#parts.length;
     const { onProgress } = this.#options;
-    onProgress?.({ keysDecided: this.#keysDecided, keysTotal, keysInvalid: this.#keysInvalid });
+    onProgress?.({
+      keysDecided: this.#keysDecided,
+      keysTotal,
+      keysInvalid: this.#invalidKeys.size,
+    });
   }
 
   #isInterrupted(): boolean {

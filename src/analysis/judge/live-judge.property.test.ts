@@ -31,6 +31,7 @@ interface FeedOptions {
    */
   readonly delay: (key: string) => number | undefined;
   readonly isWatching?: boolean;
+  readonly isPreviewing?: boolean;
   readonly limits?: Partial<LiveCheckResourceLimits>;
   readonly keyNs?: number;
 }
@@ -39,18 +40,21 @@ interface LiveResult {
   readonly verdict: JudgeVerdict;
   readonly decidedBefore: number;
   readonly violations: readonly FirstLiveViolation[];
+  readonly previews: number;
 }
 
 /** Feeds a history to the live judge chunk by chunk, as a run would write it. */
 async function judgeLive(text: string, feeding: FeedOptions): Promise<LiveResult> {
   const { model, chunks, delay, isWatching = false, limits = {}, keyNs = 1e15 } = feeding;
   const violations: FirstLiveViolation[] = [];
+  let previews = 0;
   const judge = new LiveJudge({
     model: defined(MODELS.get(model), 'a model'),
     now: UNLIMITED.now,
     limits,
     isWatching,
     onViolation: (violation) => void violations.push(violation),
+    onPreview: () => void previews++,
   });
   const ends = new Map<string, number>();
   const lines = text.split('\n');
@@ -83,10 +87,11 @@ async function judgeLive(text: string, feeding: FeedOptions): Promise<LiveResult
     }
     for (const _ of judge.checkFinishedKeys(keyNs));
     if (isWatching) for (const _ of judge.checkUnfinishedKeys());
+    else if (feeding.isPreviewing === true) for (const _ of judge.previewIdleKeys(() => false));
   }
   const decidedBefore = judge.counts.keysDecided;
   const verdict = await judge.finish(UNLIMITED);
-  return { verdict, decidedBefore, violations };
+  return { verdict, decidedBefore, violations, previews };
 }
 
 let files = 0;
@@ -142,19 +147,20 @@ const feeding = fc.record({
   chunks: fc.array(fc.integer({ min: 1, max: 4_000 }), { minLength: 1, maxLength: 5 }),
   delays: fc.array(fc.option(fc.nat(20), { nil: undefined }), { minLength: 1, maxLength: 5 }),
   isWatching: fc.boolean(),
+  isPreviewing: fc.boolean(),
 });
 
 test('live checking gives the verdict of judgeFile for any chunking or truncation of the history', async () => {
   let decidedBefore = 0;
   await fc.assert(
-    fc.asyncProperty(history, feeding, async ({ model, text }, { chunks, delays, isWatching }) => {
+    fc.asyncProperty(history, feeding, async ({ model, text }, { delays, ...feed }) => {
       const delay = (key: string): number | undefined =>
         delays[Number(key.slice(1)) % delays.length];
-      const live = await judgeLive(text, { model, chunks, delay, isWatching });
+      const live = await judgeLive(text, { model, delay, ...feed });
       decidedBefore += live.decidedBefore;
       const whole = await judgeWhole(text, model);
       expect(stripDurations(live.verdict)).toEqual(stripDurations(whole));
-      expect(live.violations.length === 0 || whole.valid === false).toBe(true);
+      expect(live.violations.length + live.previews === 0 || whole.valid === false).toBe(true);
     }),
     { numRuns: propertyTestRuns(320) },
   );

@@ -33,8 +33,13 @@ export interface LiveJudgeOptions {
   readonly onViolation?:
     | ((violation: FirstLiveViolation, failure: NonLinearizableKeyReport) => void)
     | undefined;
+  /** Called once, with a violation that `previewIdleKeys` or the final check has established. */
+  readonly onPreview?: ((violation: EstablishedViolation) => void) | undefined;
   readonly limits?: Partial<LiveCheckResourceLimits>;
 }
+
+/** What is known of a violation before it is explained. */
+export type EstablishedViolation = Partial<Pick<FirstLiveViolation, 'key' | 'time'>>;
 
 /** The first proof that the history is not linearizable. */
 export interface FirstLiveViolation {
@@ -120,6 +125,7 @@ export class LiveJudge {
   #workedNs = 0;
   #timeNs = 0;
   #isViolationReported = false;
+  #isPreviewReported = false;
 
   constructor(options: LiveJudgeOptions) {
     this.#options = options;
@@ -195,6 +201,31 @@ export class LiveJudge {
   }
 
   /**
+   * Looks for the first violation among the keys that have no pending operation, such as those that
+   * only await their final reads. A model thus sees no unknown outcome that the run does not have.
+   *
+   * @param shouldStop - asked before each key; the next call continues with the remaining keys
+   */
+  *previewIdleKeys(shouldStop: () => boolean): Generator<unknown, void> {
+    for (const history of this.#open.values()) {
+      if (this.#isViolationReported || this.#isPreviewReported || shouldStop()) return;
+      if (!history.hasNewCompletions || history.pending > 0) continue;
+      history.hasNewCompletions = false;
+      const part = history.toPartition();
+      const proved = yield* this.#decideKey(part, this.#limits.prefixNs);
+      const { verdict } = proved;
+      if (verdict.valid !== false) continue;
+      history.known = { proved, part };
+      this.#reportPreview({ key: verdict.key ?? null, time: verdict.stuck.operation.returnTime });
+    }
+  }
+
+  #reportPreview(violation: EstablishedViolation): void {
+    if (!this.#isPreviewReported) this.#options.onPreview?.(violation);
+    this.#isPreviewReported = true;
+  }
+
+  /**
    * Ends the history, checks all remaining keys and returns the verdict.
    *
    * @throws InvariantError if a witness fails to replay (a bug in Gong) and no key is invalid
@@ -215,6 +246,9 @@ export class LiveJudge {
     const decided = await decideAllKeys(parts, this.#options.model, {
       ...options,
       deadlineNs: begin + options.budgetNs,
+      onProgress: ({ keysInvalid }) => {
+        if (keysInvalid > 0) this.#reportPreview({});
+      },
     });
     for (const [i, { history, part }] of open.entries()) {
       const result = defined(decided[i], 'an unfinished key has no result');

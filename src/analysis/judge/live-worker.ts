@@ -18,6 +18,8 @@ const OPEN_KEY_CHECK_INTERVAL_NS = SECOND;
 /** The time budget per finished key. It is shorter while unread data is waiting, to keep up. */
 const KEY_BUDGET_NS = SECOND;
 const KEY_BUDGET_WHEN_BEHIND_NS = 50 * MILLISECOND;
+/** A preview only informs the user, so it gets a tenth of the thread's time. */
+const PREVIEW = { workNs: 100 * MILLISECOND, restToWorkRatio: 9 };
 const PROGRESS_INTERVAL_NS = 500 * MILLISECOND;
 /**
  * The checker runs at a lower priority so that it does not slow down the clients and the store. It
@@ -28,7 +30,7 @@ const CHECKER_NICENESS = 5;
 const OS_NICENESS_MAX = 19;
 
 const host = new WorkerRequestServer<LiveThreadProtocol>();
-const { path, model, isWatching, watch } = host.data;
+const { path, model, isWatching, isPreviewing, watch } = host.data;
 const interruption = new AbortController();
 const received: { end?: Extract<LiveThreadProtocol['notice'], { type: 'end' }> } = {};
 let wake = new AbortController();
@@ -39,6 +41,7 @@ const judge = new LiveJudge({
   isWatching,
   onViolation: (violation, failure) =>
     host.reportProgress({ type: 'violation', violation, failure }),
+  onPreview: (violation) => host.reportProgress({ type: 'preview', violation }),
 });
 
 function handleParentMessage(notice: LiveThreadProtocol['notice']): void {
@@ -125,6 +128,11 @@ async function checkGrowingHistory(file: number): Promise<void> {
     if (isWatching && now() >= nextCheckNs) {
       await runInTimeSlices(judge.checkUnfinishedKeys());
       nextCheckNs = now() + OPEN_KEY_CHECK_INTERVAL_NS;
+    } else if (isPreviewing && !isBehind && now() >= nextCheckNs) {
+      const begin = now();
+      await runInTimeSlices(judge.previewIdleKeys(() => now() - begin > PREVIEW.workNs));
+      const restNs = PREVIEW.restToWorkRatio * (now() - begin);
+      nextCheckNs = now() + Math.max(OPEN_KEY_CHECK_INTERVAL_NS, restNs);
     }
     reportProgressIfDue();
     if (isBehind) await setImmediate();

@@ -198,22 +198,15 @@ test.each([
   expect((await assess(model, text, declare('failed-write-visible'))).result).toBe('rejected');
 });
 
-test('a request explains no loss if its node was down from its start to its end', async () => {
-  const probes = [12.1, 13.2, 13.9].map((s) => ({
-    type: 'unreachable',
-    node: 'n1',
-    time: s * SECOND,
-  }));
+test('a request to a node that is down explains no loss', async () => {
+  const probes = [12.1, 13.9].map((s) => ({ type: 'unreachable', node: 'n1', time: s * SECOND }));
   const options = {
     ...declare('failed-write-visible'),
     log: logFault('kill', 12, 14).toSpliced(1, 0, ...probes),
   };
-  const judge = async (start: number, end: number) => {
-    const text = `1 enqueue 1; ${start} dequeue!; ${end} enqueue 2!; 41 dequeue`;
-    return (await assess('queue', text, options)).result;
-  };
-  const results = [await judge(5, 6), await judge(13, 13.5), await judge(13.8, 14.1)];
-  expect(results).toEqual(['excused', 'rejected', 'excused']);
+  const judge = async (second: number) =>
+    (await assess('queue', `1 enqueue 1; ${second} dequeue!; 41 dequeue`, options)).result;
+  expect([await judge(5), await judge(13)]).toEqual(['excused', 'rejected']);
 });
 
 test('a node that misses its probes after an unnoticed restart may still apply requests', async () => {

@@ -52,7 +52,7 @@ function listOutages({ events }: RunEvidence): AllowedFlaws['outages'] {
     // A restarted node may be only paused or cut off, and so still apply its requests.
     if (time > (restartsNs.get(node) ?? Infinity)) return [];
     const fromNs = killed.get(node) ?? time;
-    killed.set(node, fromNs);
+    killed.set(node, time);
     return { node, key: undefined, fromNs, toNs: time };
   });
 }

@@ -24,12 +24,7 @@ import {
 import { addReadsBehindDurableWrites, type WeakenedKey, weakenKey } from './weakened-key.ts';
 import { isNamespaceModel, weakenNamespace } from './weakened-namespace.ts';
 import { mayLag } from './weakened-steps.ts';
-import {
-  type AllowedFlaws,
-  findSuccessors,
-  hasFlawedWrites,
-  mayHaveTakenEffect,
-} from './weakening.ts';
+import { type AllowedFlaws, hasFlawedWrites, mayHaveTakenEffect } from './weakening.ts';
 
 /** Each round gives the undecided keys more time, so that a hard key cannot hide an easy violation. */
 const SEARCH_NS_BY_ROUND = [50, 400, 3_000, 20_000, 200_000].map((ms) => ms * MILLISECOND);
@@ -123,11 +118,15 @@ function* listWeakenedKeys(
   }
 }
 
+/** The history keeps no completion of a failed operation, but it precedes the next invocation of its process. */
 function listFailedAttempts(columns: Columns, allowed: AllowedFlaws): readonly Operation[] {
   if (allowed.appliedDespiteFailure.length === 0) return [];
   const failed = listOperations(columns.refused);
-  const successors = findSuccessors(listOperations(columns), failed);
+  const all = [...listOperations(columns), ...failed].toSorted((a, b) => a.invoke - b.invoke);
+  const successors = new Map<Operation, Operation | undefined>();
+  for (const own of Map.groupBy(all, ({ process }) => process).values())
+    for (const [i, one] of own.entries()) successors.set(one, own[i + 1]);
   return failed
-    .filter((one) => mayHaveTakenEffect(one, allowed, successors.get(one)?.invokeTime))
+    .filter((one) => mayHaveTakenEffect(one, allowed))
     .map((one) => ({ ...one, return: (successors.get(one)?.invoke ?? Infinity) - 0.2 }));
 }

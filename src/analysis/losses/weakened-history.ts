@@ -4,13 +4,7 @@ import type { ReadWriteValueExtractor } from '../anomalies/provenance.ts';
 import { makeIndeterminate } from '../anomalies/relaxation.ts';
 import { listOperations } from '../eventual/history.ts';
 import { findObservedWriters } from './survivors.ts';
-import {
-  type AllowedFlaws,
-  findSuccessors,
-  hasFlawedWrites,
-  isWithin,
-  mayHaveTakenEffect,
-} from './weakening.ts';
+import { type AllowedFlaws, hasFlawedWrites, isWithin, mayHaveTakenEffect } from './weakening.ts';
 
 const UPDATE_FUNCTIONS: ReadonlySet<string> = new Set([
   'add',
@@ -59,9 +53,7 @@ export function weakenWrites(columns: Columns, model: string, allowed: AllowedFl
     0,
   );
   const copies = repetitions.map((one, i) => ({ ...makeIndeterminate(one), invoke: end + 1 + i }));
-  const successors = findSuccessors(recorded, failed);
-  const mayBeApplied = (one: Operation): boolean =>
-    mayHaveTakenEffect(one, allowed, successors.get(one)?.invokeTime);
+  const mayBeApplied = (one: Operation): boolean => mayHaveTakenEffect(one, allowed);
   return columnsOf(
     [...weakened, ...copies, ...failed.filter(mayBeApplied)].toSorted(
       (a, b) => a.invoke - b.invoke,

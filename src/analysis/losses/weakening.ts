@@ -34,30 +34,12 @@ export function hasFlawedWrites({ lost, repeated, appliedDespiteFailure }: Allow
   return lost.length + repeated.length + appliedDespiteFailure.length > 0;
 }
 
-/** The history keeps no completion of a failed operation, but it precedes the next invocation of its process. */
-export function findSuccessors(
-  recorded: readonly Operation[],
-  failed: readonly Operation[],
-): ReadonlyMap<Operation, Operation | undefined> {
-  const all = [...recorded, ...failed].toSorted((a, b) => a.invoke - b.invoke);
-  const successors = new Map<Operation, Operation | undefined>();
-  for (const own of Map.groupBy(all, ({ process }) => process).values())
-    for (const [i, one] of own.entries()) successors.set(one, own[i + 1]);
-  return successors;
-}
-
-/** @param endNs - a time by which the request had failed */
 export function mayHaveTakenEffect(
   failed: Timed & Pick<Operation, 'key' | 'node'>,
   allowed: AllowedFlaws,
-  endNs: number = failed.returnTime,
 ): boolean {
-  // A request that only overlaps an outage may have reached the node before or after it.
-  const wasDown = allowed.outages.some(
-    ({ node, fromNs, toNs }) =>
-      node === failed.node && fromNs <= failed.invokeTime && endNs <= toNs,
-  );
-  return !wasDown && isWithin(allowed.appliedDespiteFailure, { ...failed, returnTime: endNs });
+  const outages = allowed.outages.filter(({ node }) => node === failed.node);
+  return isWithin(allowed.appliedDespiteFailure, failed) && !isWithin(outages, failed);
 }
 
 export function isWithin(extents: readonly Extent[], one: Timed & Pick<Operation, 'key'>): boolean {

@@ -18,7 +18,7 @@ import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
 import { formatNilReadWarning, formatEmptyHistoryError, formatPartialReadError } from './notes.ts';
 import type { IsolationResult } from '../../../checker/index.ts';
 import { formatFieldUsage, toFieldsJson } from '../../experiments/history/field-usage.ts';
-import { printJson } from '../output.ts';
+import { printJson, waitOnStderr } from '../output.ts';
 import { listIsolationViolations } from '../../results/run-isolation.ts';
 
 export interface PrintFlags {
@@ -66,7 +66,11 @@ async function printVerdict(
   subject: CheckedFileContext,
 ): Promise<ExitCode> {
   const { verdict = checked.verdict, assessment } =
-    (await applyKnownFailures(checked.verdict, subject)) ?? {};
+    (await waitOnStderr(
+      'classifying the violations',
+      flags,
+      applyKnownFailures(checked.verdict, subject),
+    )) ?? {};
   const analysis = { ...checked, verdict };
   const { interpretation, remarks, elements } = analysis;
   const { file } = subject;
@@ -155,7 +159,11 @@ async function writeExplanation(
         ? markdown
         : explain.writeIsolationExplanation(isolation, options);
     };
-    const written = await unlessAborted(write(), limit);
+    const written = await waitOnStderr(
+      'writing the explanation',
+      flags,
+      unlessAborted(write(), limit),
+    );
     if (written !== undefined) process.stderr.write(`explanation written to ${written}\n`);
     return EXIT.pass;
   } catch (error) {

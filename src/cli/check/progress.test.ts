@@ -59,3 +59,15 @@ test('on a terminal, a progress bar shows the bytes read and then the keys decid
   progress.reportKeysDecided({ keysDecided: 3, keysTotal: 4, keysInvalid: 0 });
   expect(terminal.screenText).toBe(`big.jsonl\n  ${progressBar(0.75, 24)}  3 of 4 keys decided`);
 });
+
+test('a violation appears as soon as it is established, before its key is decided', () => {
+  let now = 0;
+  const stream = createDiscardingStream();
+  const output: string[] = [];
+  stream.write = (text) => output.push(String(text)) > 0;
+  using progress = new CheckProgressReporter('history.jsonl', { stream, now: () => now });
+  now = 3 * SECOND;
+  progress.reportKeysDecided({ keysDecided: 0, keysTotal: 1, keysInvalid: 0 });
+  progress.reportKeysDecided({ keysDecided: 0, keysTotal: 1, keysInvalid: 1 });
+  expect(output.at(-1)).toBe('history.jsonl: 0 of 1 keys decided, 1 not linearizable\n');
+});

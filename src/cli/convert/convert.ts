@@ -15,6 +15,7 @@ import {
 import { type HistoryReadFlags, parseReadFlags } from '../../experiments/history/read-flags.ts';
 import { installShutdownHandlers } from '../signals.ts';
 import { makeDirectory } from '../../results/make-directories.ts';
+import { openLog } from '../output.ts';
 
 export interface ConvertFlags extends HistoryReadFlags {
   /** The output file, or a directory that exists or ends with a slash. */
@@ -58,6 +59,7 @@ export async function runConvertCommand(
     if (directory !== undefined) return await convertAllFiles(histories, names, conversion, flags);
     const copy = output === undefined ? undefined : backUpReplacedInput(history, output);
     if (copy !== undefined) process.stderr.write(`the original is kept as ${copy}\n`);
+    using _wait = openLog().showWait(`converting ${history}`);
     const { notes, losses } = await convertFile(history, output, conversion);
     for (const note of [...notes, ...losses]) process.stderr.write(`${note}\n`);
     return EXIT.pass;
@@ -87,6 +89,7 @@ async function convertAllFiles(
     const file = files[i] ?? '';
     try {
       await makeDirectory(path.dirname(name), UNWRITABLE_OUTPUT_HINT);
+      using _wait = openLog().showWait(`converting ${file}`);
       const { notes, losses } = await convertFile(file, name, conversion);
       for (const note of notes) process.stderr.write(`${file}: ${note}\n`);
       for (const loss of losses) process.stderr.write(`${name}: ${loss}\n`);

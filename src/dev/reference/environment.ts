@@ -25,6 +25,10 @@ export const ENVIRONMENT_VARIABLES: readonly EnvironmentVariables[] = [
     about: 'A setting of the reference node, such as `GONG_RAFT_HEARTBEAT_INTERVAL`',
   },
   {
+    names: ['GONG_LOG_WAITS'],
+    about: 'With `0`, logs omit the lines that name waits of over 2 s',
+  },
+  {
     names: ['GONG_USE_DIST'],
     about:
       'A clone of Gong runs its bundle with `1` and its sources with `0` (default: the bundle, unless it is outdated)',

@@ -44,6 +44,7 @@ import {
   sendNote,
   sendResult,
   sendStart,
+  waitFor,
 } from '../control.ts';
 import { summarizeStaleness } from '../../analysis/staleness/report.ts';
 import type { Shard } from '../../lib/shard.ts';
@@ -65,7 +66,11 @@ export async function runBench(
   control: ExperimentControl,
   execute: ExecuteRepetition = recordRun,
 ): Promise<ExperimentResult> {
-  const config = await readBenchConfig(flags);
+  const config = await waitFor(
+    control,
+    'loading the target and the workload',
+    readBenchConfig(flags),
+  );
   const { run } = config;
   const plan: EventText = (stream) =>
     formatPlantedBugWarning(run, argv) +

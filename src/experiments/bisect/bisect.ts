@@ -14,6 +14,7 @@ import {
   sendNote,
   sendResult,
   sendStart,
+  waitFor,
 } from '../control.ts';
 import { type CheckoutJudgement, type Judge, judgeCheckout } from '../hunt/bisect.ts';
 import { runScheduleFile } from '../hunt/trial.ts';
@@ -106,13 +107,17 @@ async function bisectInClone(
   const [schedule, resultsDir] = [path.join(home, 'replay.json'), path.join(home, 'results')];
   await copyFile(file, schedule);
   // A build may derive a name from its folder.
-  const clone = await source.cloneTo(path.join(home, 'clone', path.basename(source.root)));
+  const clone = await waitFor(
+    control,
+    'cloning the repository',
+    source.cloneTo(path.join(home, 'clone', path.basename(source.root))),
+  );
   // Names such as HEAD have their meaning in the user's repository.
   const good = (await source.resolve(flags.good)) ?? flags.good;
   const bad = (await source.resolve(flags.bad)) ?? flags.bad;
   const range = await clone.findRange({ good, bad }, report);
   await clone.checkOut(range.bad);
-  await source.copyPackagesTo(clone);
+  await waitFor(control, 'copying the installed packages', source.copyPackagesTo(clone));
   const kinds = readScheduleFile(file).faults.map(({ kind }) => kind);
   const places = { source, clone, project };
   const provideFiles = await collectTestFiles(replay.options, kinds, places, range);
@@ -129,7 +134,13 @@ async function bisectInClone(
       throw error;
     }
     enter((await provideFiles(commit)).directory);
-    const failure = flags.build && (await runBuild(flags.build, `${home}/build.log`, signal));
+    const failure =
+      flags.build &&
+      (await waitFor(
+        control,
+        'running the command of --build',
+        runBuild(flags.build, `${home}/build.log`, signal),
+      ));
     if (failure) return skip(failure);
     // The build may have deleted the untracked files.
     const { options } = await provideFiles(commit);
@@ -141,7 +152,10 @@ async function bisectInClone(
   const test: CommitTester = async (commit, role, judge) => {
     const subject = escapeToOneLine(await describeCommits('%s', [commit]));
     report(`testing ${shortenCommit(commit)} (${role}): ${subject}`);
-    const tested = { commit, ...(await judgeOne(commit, judge)) };
+    const tested = {
+      commit,
+      ...(await waitFor(control, `testing ${shortenCommit(commit)}`, judgeOne(commit, judge))),
+    };
     signal.throwIfAborted();
     report(`${describeTestedCommit(tested)}\n`);
     return tested;

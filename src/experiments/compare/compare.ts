@@ -43,6 +43,7 @@ import {
   sendNote,
   sendResult,
   wrapped,
+  waitFor,
 } from '../control.ts';
 import { randomSeed } from '../../plan/inputs.ts';
 import { outcomeJunit } from '../outcome/render.ts';
@@ -79,15 +80,27 @@ export async function runCompareCommand(
     await createOutputDirectory('--markdown', markdown);
   if (directories.length > 0)
     return reportStoredRuns(
-      await compareDirectories(directories, flags, precision, control),
+      await waitFor(
+        control,
+        'reading the stored results',
+        compareDirectories(directories, flags, precision, control),
+      ),
       flags,
       control,
     );
   const maxTime = { text: flags.maxTime, ns: parseDurationFlag('--max-time', flags.maxTime) };
   const { plan, baselineRuns, problems } =
     baseline === undefined
-      ? { plan: await planComparison(request), baselineRuns: undefined, problems: [] }
-      : await planWithBaseline(baseline, request, control);
+      ? {
+          plan: await waitFor(control, 'loading the variants', planComparison(request)),
+          baselineRuns: undefined,
+          problems: [],
+        }
+      : await waitFor(
+          control,
+          'loading the baseline',
+          planWithBaseline(baseline, request, control),
+        );
   const configs = plan.variants.map(({ config }) => config);
   sendNote(control, describeComparisonPlan(plan, flags));
   sendSeriesWrites(control, configs);
@@ -100,7 +113,11 @@ export async function runCompareCommand(
   const isRecording = baseline !== undefined && baselineRuns === undefined;
   if (baseline === undefined) for (const { config } of plan.variants) locateProgram(config);
   if (isRecording) await createOutputDirectory('--baseline', baseline);
-  await refuseDataLossInSeries(configs, control.signal);
+  await waitFor(
+    control,
+    'inspecting the running clusters',
+    refuseDataLossInSeries(configs, control.signal),
+  );
   const series = new SeriesRunner(request, control, plan.metrics);
   const options = { plan, precision, maxTime, baseline: baselineRuns };
   return isRecording

@@ -5,7 +5,7 @@ import { probeDockerEngine } from './containers.ts';
 import { probeEtcd, probeMachine } from './machine.ts';
 import { describeDiagnosis } from './text.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { type ExperimentControl, type ExperimentResult, sendResult } from '../control.ts';
+import { type ExperimentControl, type ExperimentResult, sendResult, waitFor } from '../control.ts';
 
 export interface DoctorFlags {
   readonly resultsDir: string;
@@ -20,7 +20,11 @@ export async function runDoctorCommand(
   { resultsDir }: DoctorFlags,
   control: ExperimentControl,
 ): Promise<ExperimentResult<DoctorJson>> {
-  const [machine, engine] = await Promise.all([probeMachine(resultsDir), probeDockerEngine()]);
+  const [machine, engine] = await waitFor(
+    control,
+    'inspecting this machine and the container engine',
+    Promise.all([probeMachine(resultsDir), probeDockerEngine()]),
+  );
   control.signal.throwIfAborted();
   const diagnosis = diagnose({
     machine,

@@ -52,15 +52,28 @@ export class HuntEvidence {
     return kept;
   }
 
+  /** Saves a failed run of a shrunk trial, with its page. */
+  saveShrunkRun(trial: Trial, record: LoadedRunDirectory): Promise<string | undefined> {
+    return this.#save(trial, record, { isLatest: false, hasPage: true });
+  }
+
   /** @param isCause - whether the trial decides the exit code. It then gets a page and `results/latest` */
-  async saveTrial(
+  saveTrial(
     trial: Trial,
     record: LoadedRunDirectory,
     isCause: boolean,
   ): Promise<string | undefined> {
-    const location = { ...this.#location, isLatest: isCause };
+    return this.#save(trial, record, { isLatest: isCause, hasPage: isCause });
+  }
+
+  async #save(
+    trial: Trial,
+    record: LoadedRunDirectory,
+    { isLatest, hasPage }: Readonly<Record<'isLatest' | 'hasPage', boolean>>,
+  ): Promise<string | undefined> {
+    const location = { ...this.#location, isLatest };
     const directory = await this.attempt(copyTrial(trial, record, location));
-    if (directory !== undefined) await this.attempt(writeTrialReports(trial, directory, isCause));
+    if (directory !== undefined) await this.attempt(writeTrialReports(trial, directory, hasPage));
     return directory;
   }
 }

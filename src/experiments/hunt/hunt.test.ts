@@ -1,4 +1,4 @@
-import { chmodSync, readFileSync } from 'node:fs';
+import { chmodSync, existsSync, readFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createDiscardingStream } from '../../dev/testing/fake-terminal.ts';
 import { planHunt } from '../../dev/testing/planned-trials.ts';
@@ -14,10 +14,12 @@ import type { ReplayOptions } from '../../plan/replay-file.ts';
 import { type HuntRequest, performHunt } from './hunt.ts';
 import { decideHuntOutcome } from './result.ts';
 import { findDefaultJobLimits, resolveSearchSpace } from './space.ts';
-import { describeHuntPlan, describeHuntResult } from './terminal.ts';
+import { describeHuntPlan, describeHuntResult, HuntProgressView } from './terminal.ts';
 import { toReplayFile, type Trial } from './trial.ts';
 import { TrialSource } from './trial-source.ts';
 import { addImpliedOptions } from '../../plan/implied-options.ts';
+import { recordEvents } from '../../dev/testing/events.ts';
+import { defined } from '../../lib/assert.ts';
 
 const spaceOf = (options: ReplayOptions, nemesis?: string) =>
   resolveSearchSpace({ options, nemesis, defect: undefined });
@@ -355,6 +357,36 @@ test('a violation in a repeat of a crash is saved as a finding, and is neither a
     { exit: 1, faults: 0, reproduction: null },
   ]);
   expect((await readRunRecord(findings[1]?.directory ?? '')).verdict?.valid).toBe(false);
+});
+
+test('a hunt shows its finding before it shrinks it, and then keeps a run without faults', async () => {
+  using runs = new FakeRunPerformer();
+  runs.next = Array.from({ length: 30 }, () => 'violation');
+  const control = recordEvents();
+  using observer = new HuntProgressView(control, SECOND);
+  const terminal = createDiscardingStream({ columns: 60, colourDepth: 1 });
+  const readNotes = (): string =>
+    control.events
+      .map((one) => (one.type === 'note' && typeof one.text !== 'string' ? one.text(terminal) : ''))
+      .join('');
+  const notesBeforeRuns: string[] = [];
+  runs.beforeRun = () => void notesBeforeRuns.push(readNotes());
+  const run: HuntRequest['run'] = async (trial, ...rest) => {
+    const ended = await runs.runTrial(trial, ...rest);
+    const record = defined(ended.record, 'a scripted run has a record');
+    return hasFaults(trial) ? ended : { ...ended, record: { ...record, faults: [] } };
+  };
+  const result = await hunt([], { run, observer, shrinkBudgetNs: 3_600 * SECOND });
+  expect(notesBeforeRuns[1]).toMatch(/^found after [^]*stale[^]*report\.html[^]*^shrinking/im);
+  const wide = readNotes()
+    .split('\n')
+    .filter((line) => line.length > 60);
+  expect(wide.filter((line) => line.trim().includes(' '))).toEqual([]);
+  expect(result.findings).toMatchObject([{ faults: 0, needsNoFaults: true }]);
+  const { directory, shrunkDirectory } = defined(result.findings[0], 'a finding');
+  expect(shrunkDirectory).not.toBe(directory);
+  expect(existsSync(`${shrunkDirectory}/report.html`)).toBe(true);
+  expect(result.shrinkNs).toBeGreaterThan(0);
 });
 
 test('a hunt ends after a usage error, or after three trials that could not start', async () => {

@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
+import { defined } from '../../lib/assert.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { appendKeyLocation } from '../../results/key-locations.ts';
 import { DATA_LOSS_ERROR_CODE } from '../guards/data-loss.ts';
@@ -27,6 +28,7 @@ import { judgeScenarios, PassedTrials } from './tested.ts';
 import { describeTrialLoad, listTrialLoads } from './text.ts';
 import { runTrial, type Trial, type TrialResult } from './trial.ts';
 import { TrialSource, type TrialSourceOptions } from './trial-source.ts';
+import { hasNoFaults, isReduced, RecurredRuns } from './recurred-runs.ts';
 import { HuntEvidence } from './evidence.ts';
 import { createScratchDirectory } from '../../lib/processes/scratch-directory.ts';
 import {
@@ -86,6 +88,9 @@ export interface HuntObserver {
   print(line: string): void;
   /** Called before the finding is shrunk. */
   findingSaved?(finding: HuntFinding): Promise<void>;
+  /** Called with the unshrunk finding, unless the hunt ends with it at once. */
+  findingEstablished?(finding: HuntFinding): void;
+  shrinkingStarted?(name: string, limitNs: number): void;
   /** Also called for a run that shrinks a finding. */
   runOverdue?(overdue: Overdue): void;
 }
@@ -180,6 +185,7 @@ class Hunt {
     clearInterval(deadline);
     const searchNs = this.#elapsedNs();
     const findings = await this.#shrinkFindings();
+    const shrinkNs = this.#elapsedNs() - searchNs;
     // An interruption after a finding only shortens the shrinking.
     const doubts =
       findings.length > 0
@@ -208,6 +214,7 @@ class Hunt {
       set: this.#request.options.set ?? [],
       ...(space.base.system.roundTrips && { rtt: space.base.system.roundTrips.description }),
       searchNs,
+      ...(findings.some(({ reproduction }) => reproduction !== null) && { shrinkNs }),
       trials: this.#counts,
       trialLog: this.#trialLog,
       failoverNs: this.#source.failoverNs ?? null,
@@ -368,7 +375,14 @@ class Hunt {
     this.#runs.push({ subject, exit: counted, why, excused, durability, directory });
     if (directory !== undefined) await this.#saveProgress();
     if (isCounted) this.#count({ ...ended, newStates }, directory);
-    if (found !== undefined) observer.print(`saved trial ${number} in ${found}`);
+    if (found === undefined) return;
+    observer.print(`saved trial ${number} in ${found}`);
+    if (!isLast || this.#request.shrinkBudgetNs !== 0) await this.#announceLastFinding();
+  }
+
+  async #announceLastFinding(): Promise<void> {
+    const failure = defined([...this.#failures.values()].at(-1), 'no finding was saved');
+    this.#request.observer.findingEstablished?.(await this.#shrinkFinding(failure, undefined));
   }
 
   /** Returns the run directory; undefined if an earlier trial had the same finding. */
@@ -485,13 +499,15 @@ class Hunt {
   async #shrinkFinding(failure: SavedFailure, endNs: number | undefined): Promise<HuntFinding> {
     const { signal, observer, defect, space } = this.#request;
     const { name, directory, used, result, kind } = failure;
+    if (endNs !== undefined) observer.shrinkingStarted?.(name, endNs - this.#elapsedNs());
+    await using recurred = new RecurredRuns();
     const shrunk =
       endNs === undefined
         ? undefined
         : await this.#evidence.attempt(
             shrinkAndMeasure(used, {
               alone: keepFailingWorkload(used, result, space),
-              repeat: (one, times) => this.#repeat(result, one, times),
+              repeat: (one, times) => this.#repeat(result, one, times, recurred),
               jobs: this.#runningMax,
               trialSeconds: result.seconds,
               secondsLeft: () =>
@@ -502,6 +518,11 @@ class Hunt {
             ),
           );
     const { trial, reproduction } = shrunk ?? { trial: used, reproduction: null };
+    const record = shrunk && recurred.find(trial);
+    const shrunkDirectory =
+      record !== undefined && isReduced(trial, failure.trial)
+        ? await this.#evidence.saveShrunkRun(trial, record)
+        : undefined;
     return {
       name,
       kind,
@@ -514,14 +535,23 @@ class Hunt {
       trial: failure.number,
       foundNs: failure.elapsedNs,
       directory,
+      ...(shrunkDirectory !== undefined && { shrunkDirectory }),
       ...locateReplay(directory, reproduction, defect),
       trialFaults: failure.trial.faults.length,
       faults: trial.faults.length,
+      injectedFaults: used.faults.length,
+      ...(trial.faults.length === 0 &&
+        [record, result.record].some(hasNoFaults) && { needsNoFaults: true }),
       reproduction,
     };
   }
 
-  async #repeat(failed: TrialResult, trial: Trial, times: number): Promise<readonly Recurrence[]> {
+  async #repeat(
+    failed: TrialResult,
+    trial: Trial,
+    times: number,
+    recurred: RecurredRuns,
+  ): Promise<readonly Recurrence[]> {
     const { signal } = this.#request;
     const wanted = kindToReproduce(failed.failures ?? []);
     const recurrences = await awaitAllSettled(
@@ -534,7 +564,8 @@ class Hunt {
           const ended = { number, trial, result: own, newStates: 0, elapsedNs: this.#elapsedNs() };
           await this.#queue.run('record', () => this.#recordOtherFinding(ended));
         }
-        await rm(directory, { recursive: true, force: true });
+        const isKept = recurrence === 'recurred' && recurred.keep(trial, result.record, directory);
+        if (!isKept) await rm(directory, { recursive: true, force: true });
         return recurrence;
       }),
     );
@@ -549,6 +580,7 @@ class Hunt {
     this.#runs.push({ subject: describeTrialLoad(ended.trial), exit, why, directory });
     await this.#saveProgress();
     this.#request.observer.print(`  saved another finding in ${directory}: ${finding}`);
+    await this.#announceLastFinding();
   }
 
   /** @param isCause - whether the problem decides the exit code. Its run is then saved */

@@ -30,7 +30,9 @@ import {
 import {
   buildDepthNotes,
   buildFindingContent,
+  describeHuntExit,
   describeHuntOutcome,
+  describeHuntTime,
   describeInjectedFaults,
   describeTrialCounts,
   listLoads,
@@ -64,7 +66,7 @@ function buildHuntPage(hunt: StoredHunt, earlier: readonly StoredHunt[]): Result
   return {
     headline: `Hunt in ${target}: ${describeHuntOutcome(result)}`,
     tone: toneOfExit(exit),
-    summary: `${describeTrialCounts(result.trials)} in ${formatSeconds(result.searchNs)}; exit ${exit}, ${result.meaning}.`,
+    summary: `${describeTrialCounts(result.trials)} in ${describeHuntTime(result)}; exit ${exit}, ${describeHuntExit(result)}.`,
     facts: [
       ...listSubjectLines(result),
       `Started ${formatUtcMinute(startedAt)} UTC${formatSettings(result.set)}${failover}.`,
@@ -97,7 +99,11 @@ function buildHuntPage(hunt: StoredHunt, earlier: readonly StoredHunt[]): Result
 function buildFinding(finding: HuntFinding, folder: string): Block {
   const content: readonly Block[] = [
     finding.diagnosis ? `${finding.name}.` : undefined,
-    ...buildFindingContent(finding, linkToRun(folder, finding.directory)),
+    ...buildFindingContent(
+      finding,
+      linkToRun(folder, finding.directory),
+      finding.shrunkDirectory && linkToRun(folder, finding.shrunkDirectory),
+    ),
     'This command replays the finding:',
     { type: 'command', command: finding.command },
   ];

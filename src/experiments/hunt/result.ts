@@ -48,12 +48,18 @@ export interface HuntFinding {
   readonly foundNs: number;
   /** The run directory of that trial. */
   readonly directory: string;
+  /** A run of the replay file that failed alike. Absent unless shrinking has reduced the trial. */
+  readonly shrunkDirectory?: string;
   readonly replayFile: string;
   /** The shell command that replays the file. */
   readonly command: string;
   /** The number of faults in the trial and in the replay file. */
   readonly trialFaults: number;
   readonly faults: number;
+  /** The faults that the trial injected before it ended. Absent in older results. */
+  readonly injectedFaults?: number;
+  /** Present if the failure occurred in a run without any fault, even of an audit. */
+  readonly needsNoFaults?: true;
   /** Null with `--no-shrink`, for a known finding, and for one that appeared in a repeat of another one. */
   readonly reproduction: Reproduction | null;
 }
@@ -141,6 +147,8 @@ export interface HuntResult extends OverallOutcome {
   readonly rtt?: string;
   /** The duration of the search, without shrinking. */
   readonly searchNs: number;
+  /** The time for shrinking and repeating the findings. Absent without any, and in older results. */
+  readonly shrinkNs?: number;
   readonly trials: TrialCounts;
   /** The trials in the order in which they ended. */
   readonly trialLog: readonly LoggedTrial[];

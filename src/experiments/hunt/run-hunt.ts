@@ -8,12 +8,14 @@ import { parseDurationFlag, parseIntegerFlag } from '../../plan/flags/flag-value
 import { INTERRUPT_MESSAGE } from '../run/run.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { describeHuntPlan, describeHuntResult, HuntProgressView } from './terminal.ts';
+import { describeHuntExit } from './text.ts';
 import type { HuntResult } from './result.ts';
 import {
   type ExperimentControl,
   type ExperimentResult,
   sendNote,
   sendResult,
+  waitFor,
   wrapped,
 } from '../control.ts';
 import {
@@ -55,9 +57,12 @@ export async function runHuntCommand(
     ? parseIntegerFlag('--jobs', flags.jobs, { min: 1, max: JOBS_MAX })
     : undefined;
   const own = { ...pickOptions(given, listOptionsIn('hunt')), target: flags.target };
-  const prepared = await prepareHunt(
-    { given: own, jobs: count, probesEngine: flags.dryRun !== true },
-    (text) => sendNote(control, text),
+  const prepared = await waitFor(
+    control,
+    'loading the target and the workloads',
+    prepareHunt({ given: own, jobs: count, probesEngine: flags.dryRun !== true }, (text) =>
+      sendNote(control, text),
+    ),
   );
   const { space, options, defect } = prepared;
   const plan = describeHuntPlan({ ...prepared, seed, budgetNs });
@@ -70,7 +75,7 @@ export async function runHuntCommand(
   const origin = earlier?.directory ?? 'no earlier hunt has this target and these settings';
   sendNote(control, wrapped(flags.continue === true ? `${plan}  continues ${origin}\n` : plan));
   if (flags.dryRun === true) return { exit: EXIT.pass };
-  await requireHuntable(space, control.signal);
+  await waitFor(control, 'preparing the hunt', requireHuntable(space, control.signal));
   using observer = new HuntProgressView(control, budgetNs);
   control.onEvent({ type: 'start', abortNote: `interrupted: ${INTERRUPT_MESSAGE}\n` });
   const { result, directory } = await performHunt({
@@ -97,6 +102,6 @@ export async function runHuntCommand(
   });
   if (page !== undefined) sendNote(control, `\npage: ${page}\n`);
   if (directory !== undefined) sendRemainingKeys(control, [space.base], directory);
-  sendNote(control, `exit ${result.exit} (${result.meaning})   seed ${seed}\n`);
+  sendNote(control, `exit ${result.exit} (${describeHuntExit(result)})   seed ${seed}\n`);
   return { exit: result.exit, json: result };
 }

@@ -5,6 +5,7 @@ import {
   buildFindingContent,
   buildTestedNotes,
   describeUntestedFaults,
+  describeHuntTime,
   describeInjectedFaults,
   describeTrialCounts,
   describeTrialLoad,
@@ -23,7 +24,7 @@ import { formatForTerminal, type OutputStream } from '../../report/text/terminal
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { hasExcusedViolations } from '../outcome/outcome.ts';
 import { excuseLines } from '../outcome/render.ts';
-import { type ExperimentControl, sendNote, sendProgress } from '../control.ts';
+import { type ExperimentControl, sendNote, sendProgress, wrapped } from '../control.ts';
 import { listScenarios } from './scenarios/index.ts';
 import { listRounds } from './trial-rounds.ts';
 import { findScenarioObstacle } from './means.ts';
@@ -117,17 +118,29 @@ export function describeTrialLine(ended: EndedTrial): string {
   return `${time}  trial ${number}  ${[listDistinct(rounds, ' + '), describeTrialLoad(trial), faults].filter(Boolean).join(', ')}: ${outcome}`;
 }
 
+/** Returns the lines that show a finding while the hunt continues. */
+export function announceFinding(finding: HuntFinding): readonly string[] {
+  const title = `found after ${formatSeconds(finding.foundNs)}: ${finding.name}`;
+  const content = buildFindingContent(finding);
+  return formatBlocksAsText([{ type: 'finding', tone: 'bad', title, content }])
+    .trimEnd()
+    .split('\n');
+}
+
 /** Sends one line for each trial. On a terminal, the totals stay below these lines. */
 export class HuntProgressView implements HuntObserver, Disposable {
   readonly #control: ExperimentControl;
-  readonly #budgetNs: number;
-  readonly #startMs = performance.now();
+  /** The time limit and the start of the search, and later of the shrinking of a finding. */
+  #budgetNs: number;
+  #startMs = performance.now();
+  #wait: Disposable | undefined;
   readonly #timer: NodeJS.Timeout;
   #totals = 'the first trial is running';
 
   constructor(control: ExperimentControl, budgetNs: number) {
     this.#control = control;
     this.#budgetNs = budgetNs;
+    this.#wait = control.showWait?.('running trials');
     this.#timer = setInterval(() => this.#draw(), REDRAW_INTERVAL_MS).unref();
   }
 
@@ -136,13 +149,27 @@ export class HuntProgressView implements HuntObserver, Disposable {
     this.print(describeTrialLine(ended));
   }
 
+  findingEstablished(finding: HuntFinding): void {
+    for (const line of announceFinding(finding)) this.print(line);
+  }
+
+  shrinkingStarted(name: string, limitNs: number): void {
+    this.#startMs = performance.now();
+    this.#budgetNs = Math.max(1, limitNs);
+    this.#totals = 'shrinking the finding; Ctrl-C ends the hunt and keeps the finding';
+    this.#wait?.[Symbol.dispose]();
+    this.#wait = this.#control.showWait?.('shrinking the finding');
+    this.print(`shrinking for about ${formatSeconds(this.#budgetNs)} at most: ${name}`);
+  }
+
   print(line: string): void {
-    sendNote(this.#control, `${escapeToOneLine(line)}\n`);
+    sendNote(this.#control, wrapped(`${escapeToOneLine(line)}\n`));
     this.#draw();
   }
 
   [Symbol.dispose](): void {
     clearInterval(this.#timer);
+    this.#wait?.[Symbol.dispose]();
     sendProgress(this.#control, []);
   }
 
@@ -165,13 +192,13 @@ export function describeHuntResult(result: HuntResult, stream: OutputStream): st
 }
 
 function formatSummary(result: HuntResult, stream: OutputStream, itemsMax: number): string {
-  const { trials, searchNs, failoverNs, findings, warning, lastProblem, exit } = result;
+  const { trials, failoverNs, findings, warning, lastProblem, exit } = result;
   const wrap = (blocks: readonly Block[]): string =>
     formatForTerminal(formatBlocksAsText(blocks), stream);
   const failover = failoverNs === null ? '' : `, failover in ${formatDuration(failoverNs)}`;
   const lines = [
     '',
-    `${describeTrialCounts(trials)} in ${formatSeconds(searchNs)}${failover}`,
+    `${describeTrialCounts(trials)} in ${describeHuntTime(result)}${failover}`,
     buildCoverageNotes(result, itemsMax),
     ...(warning === null
       ? []

@@ -2,6 +2,7 @@ import { EXIT } from '../../lib/exit-codes.ts';
 import { plural } from '../../lib/text.ts';
 import { describeAuditOmission } from '../../report/text/audit.ts';
 import { describeDiagnosisWithCause } from '../../report/text/diagnosis.ts';
+import { describeExitCode } from '../../report/text/exit.ts';
 import { describeSiteCoverage, describeUnobservedFiles } from '../../report/text/storage.ts';
 import { renderLink } from '../../report/html/result-page.ts';
 import type { Block, Note } from '../../report/result-page.ts';
@@ -237,20 +238,50 @@ function toNotes(rows: NoteRows, itemsMax: number): Block {
   return { type: 'notes', notes, labelWidth: 18 };
 }
 
-/** @param href - the link to the report of the trial */
-export function buildFindingContent(finding: HuntFinding, href?: string): readonly Block[] {
-  const { sentence, diagnosis, trial, foundNs, directory, faults, trialFaults, reproduction } =
-    finding;
+/** Returns the duration of a hunt, such as `152 s (9 s of search, 143 s of shrinking)`. */
+export function describeHuntTime({ searchNs, shrinkNs }: HuntResult): string {
+  if (shrinkNs === undefined) return formatSeconds(searchNs);
+  return `${formatSeconds(searchNs + shrinkNs)} (${formatSeconds(searchNs)} of search, ${formatSeconds(shrinkNs)} of shrinking)`;
+}
+
+export function describeHuntExit({ exit, findings }: HuntResult): string {
+  return describeExitCode(
+    exit,
+    findings.some(({ kind }) => kind === 'no-progress'),
+  );
+}
+
+function describeNeededFaults(finding: HuntFinding): string {
+  const { faults, injectedFaults = faults, needsNoFaults } = finding;
+  if (needsNoFaults === true) return 'none: the failure needs no faults';
+  if (faults === 0) return 'none, apart from those of any audit';
+  if (finding.reproduction === null) return `${faults} in the trial`;
+  return faults < injectedFaults
+    ? `${faults} of the ${injectedFaults} that the trial injected`
+    : `${faults}`;
+}
+
+/**
+ * @param href - the link to the report of the trial
+ * @param shrunkHref - the link to the report of the shrunk run
+ */
+export function buildFindingContent(
+  finding: HuntFinding,
+  href?: string,
+  shrunkHref?: string,
+): readonly Block[] {
+  const { sentence, diagnosis, trial, foundNs, directory, shrunkDirectory, reproduction } = finding;
   const found = `${trial}, after ${formatSeconds(foundNs)}`;
   const [place, ...operations] = finding.place ?? [];
   const notes: Note[] = [
     ...(place === undefined ? [] : [['place', place, ...operations] as const]),
     ['trial', { content: renderLink(found, href), text: `${found}: ${directory}/report.html` }],
-    [
-      'faults',
-      `${faults}${faults === trialFaults ? '' : ` of ${trialFaults} planned`}${faults === 0 ? ', apart from those of any audit' : ''}`,
-    ],
+    ['faults', describeNeededFaults(finding)],
   ];
+  if (shrunkDirectory !== undefined) {
+    const content = renderLink('a failed run of the replay', shrunkHref);
+    notes.push(['shrunk', { content, text: `${shrunkDirectory}/report.html` }]);
+  }
   if (reproduction !== null) notes.push(['rate', describeReproduction(reproduction)]);
   const diagnosed = diagnosis ? describeDiagnosisWithCause(diagnosis) : [];
   // The diagnosis of an unclassified violation quotes the sentence.

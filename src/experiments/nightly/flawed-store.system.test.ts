@@ -24,7 +24,7 @@ async function runSuite(
   project: ScratchProject,
   suite: { readonly settings: readonly object[]; readonly known: readonly object[] },
   runs: number,
-): Promise<NightlyResult> {
+): Promise<NightlyResult & { readonly log: readonly string[] }> {
   const nightly = {
     targets: [{ target: FLAWED_TARGET_PATH, name: 'store' }],
     workloads: ['rw-register'],
@@ -37,13 +37,15 @@ async function runSuite(
   const env = { ...process.env, GITHUB_STEP_SUMMARY: 'job.md' };
   const child = spawn(process.execPath, [GONG, 'nightly', '--json'], { cwd: project.root, env });
   let done = 0;
+  const log: string[] = [];
   createInterface({ input: child.stderr }).on('line', (line) => {
+    log.push(line);
     if (line.startsWith('  exit ') && ++done === runs) child.kill('SIGINT');
   });
   const [stdout] = await Promise.all([text(child.stdout), once(child, 'close')]);
   const night = JSON.parse(stdout) as NightlyResult;
   expect(project.read('job.md')).toBe(project.read(`results/nights/${night.night}/summary.md`));
-  return night;
+  return { ...night, log };
 }
 
 test.concurrent(
@@ -62,6 +64,7 @@ test.concurrent(
       programs: [{ target: 'store' }],
     });
     expect(night.reasons[0]).toMatchObject({ exit: 1, subject: invents });
+    expect(night.log.join('\n')).toMatch(/^ {2}violation found.*an excuse may cover$/m);
     const history = path.resolve(project.root, night.excused[0]?.directory ?? '', 'history.jsonl');
     expect(existsSync(history)).toBe(true);
   },

@@ -8,7 +8,7 @@ import { type HuntObserver, performHunt } from '../hunt/hunt.ts';
 import { type HuntFlagsAndChoices, prepareHunt, requireHuntable } from '../hunt/prepare.ts';
 import type { HuntFinding, HuntResult } from '../hunt/result.ts';
 import { saveHunt } from '../hunt/save.ts';
-import { describeTrialLine } from '../hunt/terminal.ts';
+import { announceFinding, describeTrialLine } from '../hunt/terminal.ts';
 import { mergeDurability } from '../outcome/durability.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
 import type { Overdue } from '../run/deadline.ts';
@@ -48,6 +48,10 @@ export async function runHuntJob(
       trialEnded: (ended) => slice.report(`  ${describeTrialLine(ended)}`),
       print: (line) => slice.report(`  ${line}`),
       findingSaved: report,
+      findingEstablished: (one) => {
+        for (const line of announceFinding({ ...one, name: rename(one.name) }))
+          slice.report(`  ${line}`);
+      },
     };
     const { result, directory } = await performHunt({
       ...prepared,
@@ -121,6 +125,7 @@ function toHuntFacts(result: HuntResult): RunLogFields {
   const countFaults = (kind: string): number =>
     trialLog.reduce((sum, { faults }) => sum + (faults[kind] ?? 0), 0);
   const excused = result.excused.flatMap(({ anomalies }) => anomalies);
+  const shrunk = result.findings.map((one) => ({ directory: one.shrunkDirectory }));
   const durability = mergeDurability(result.durability ?? []);
   return {
     exit: (error ?? outage)?.exit ?? EXIT.pass,
@@ -133,9 +138,12 @@ function toHuntFacts(result: HuntResult): RunLogFields {
       trials: { ...trials, passed: trials.passed - contended.length },
       turns: result.turns,
       subjects: listSubjects(result),
-      kept: [...trialLog, { directory: lastProblem?.directory }, ...result.findings].flatMap(
-        ({ directory }) => (directory ? path.basename(directory) : []),
-      ),
+      kept: [
+        ...trialLog,
+        { directory: lastProblem?.directory },
+        ...result.findings,
+        ...shrunk,
+      ].flatMap(({ directory }) => (directory ? path.basename(directory) : [])),
     },
   };
 }

@@ -10,7 +10,13 @@ import { refuseDataLossInSeries } from '../guards/data-loss.ts';
 import { namesRunningCluster } from '../../plan/flags/endpoints-flag.ts';
 import { sendRemainingKeys, sendSeriesWrites } from '../guards/footprint.ts';
 import type { NightlyResult } from './result.ts';
-import { type ExperimentControl, type ExperimentResult, sendNote, sendText } from '../control.ts';
+import {
+  type ExperimentControl,
+  type ExperimentResult,
+  sendNote,
+  sendText,
+  waitFor,
+} from '../control.ts';
 import { parseShard, type Shard } from '../../lib/shard.ts';
 import { planSoleWorkload } from '../../plan/run-plan.ts';
 
@@ -40,7 +46,11 @@ export async function runNightlyCommand(
 ): Promise<ExperimentResult<NightlyResult>> {
   const shard = parseShardFlag(flags.shard);
   const retentionMs = flags.keep === undefined ? Infinity : parseRetention(flags.keep);
-  const suite = await readSuite(named, flags, (text) => sendNote(control, text));
+  const suite = await waitFor(
+    control,
+    'loading the suite',
+    readSuite(named, flags, (text) => sendNote(control, text)),
+  );
   const cells = selectShard(suite.combinations, shard);
   for (const warning of suite.warnings ?? []) sendNote(control, `warning: ${warning}\n`);
   const running = cells.filter(({ options }) => namesRunningCluster(options));
@@ -56,7 +66,11 @@ export async function runNightlyCommand(
     return { exit: EXIT.pass };
   }
   const { resultsDir, seed } = flags;
-  await refuseDataLossInSeries(configs, control.signal);
+  await waitFor(
+    control,
+    'inspecting the running clusters',
+    refuseDataLossInSeries(configs, control.signal),
+  );
   const saved = await runNightlySuite({ suite, shard, resultsDir, seed, retentionMs }, control);
   sendRemainingKeys(control, configs, path.join(resultsDir, suite.name));
   return sendNightlyResult(control, saved);

@@ -88,7 +88,8 @@ async function runJobInDirectory(
   // With known failures, the first violation need not be the planted one. A repeat needs its final
   // reads, which tell a lost write from a stale read.
   if (purpose === 'control' && options.expect === undefined) options.stopOnViolation = true;
-  const run = await runInChildProcess('run', { seed, ...options, ...output }, signal);
+  const onViolation = purpose === 'search' ? job.onViolation : undefined;
+  const run = await runInChildProcess('run', { seed, ...options, ...output }, signal, onViolation);
   return toJobResult(run, await readRunLogFields(job, run));
 }
 

@@ -38,7 +38,7 @@ import { type DigestSender, takeWebhookFromEnv } from './digest.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { digestInputs } from '../sweep/inputs.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
-import { type ExperimentControl, sendStart, sendNote } from '../control.ts';
+import { type ExperimentControl, sendStart, sendNote, waitFor, wrapped } from '../control.ts';
 import { interruptExit } from '../../lib/exit-codes.ts';
 import type { Shard } from '../../lib/shard.ts';
 import { planSoleWorkload } from '../../plan/run-plan.ts';
@@ -77,7 +77,11 @@ export async function runNightlySuite(
   const { suite, resultsDir } = options;
   const revision = (await gongRevision()) ?? 'unknown';
   process.env[ARGV_SOURCE_ENV_VAR] = `${suite.file ?? 'gong nightly'}, suite ${suite.name}`;
-  const versions = await computeVersionHashes(suite.combinations, revision);
+  const versions = await waitFor(
+    control,
+    'reading the programs of the targets',
+    computeVersionHashes(suite.combinations, revision),
+  );
   sendStart(control, 'healing faults and saving the current run, then stopping the suite');
   const sendDigest = takeWebhookFromEnv((text) => sendNote(control, text));
   const runJob = createChildJobRunner({ resultsDir, suite: suite.name });
@@ -107,7 +111,7 @@ export async function startOrResumeNightly(
 ): Promise<SavedNightlyRun> {
   const { suite, shard, resultsDir, retentionMs, versionOf, buildOf, runJob, commit } = options;
   const { signal } = control;
-  const report = (text: string): void => sendNote(control, text);
+  const report = (text: string): void => sendNote(control, wrapped(text));
   const nights = path.join(resultsDir, 'nights');
   const lock = path.join(nights, `.${suite.name}-${shard.index}-of-${shard.count}`);
   await makeDirectory(lock);
@@ -133,7 +137,11 @@ export async function startOrResumeNightly(
     simulatedSeeds: `${suite.name} ${options.seed ?? date}`,
     budgetS: suite.budgetNs / 1e9,
     log,
-    runJob: (...job) => saveFindings().then(() => runJob(...job)),
+    async runJob(job, stop) {
+      using _wait = control.showWait?.(`running ${job.cell.id}`);
+      await saveFindings();
+      return await runJob({ ...job, onViolation: (text) => report(`  ${text}\n`) }, stop);
+    },
     signal,
     report,
   });
@@ -159,6 +167,8 @@ export async function startOrResumeNightly(
     // The final reports fail on the same disk, and name the cause.
     await Promise.allSettled([saveNightlyReports(folder, early, log), options.sendDigest?.(early)]);
   });
+  using summarizing = new DisposableStack();
+  summarizing.use(control.showWait?.('summarizing the findings'));
   if (early === undefined) await saveFindings();
   const repeats = await night.listReproductionCommands();
   await night.logReplays();
@@ -190,8 +200,10 @@ export async function startOrResumeNightly(
       });
   };
   const steps = { before: [prune], commit: markEnd };
+  summarizing.dispose();
   const saved = await publishNightlyRun(control, { folder, result }, log, steps);
-  if (early === undefined || hasNews(saved.result, early)) await options.sendDigest?.(saved.result);
+  if (options.sendDigest !== undefined && (early === undefined || hasNews(saved.result, early)))
+    await waitFor(control, 'sending the digest', options.sendDigest(saved.result));
   return saved;
 }
 

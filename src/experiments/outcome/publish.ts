@@ -73,6 +73,7 @@ export async function publishResult<Outcome extends OverallOutcome>(
 ): Promise<PublishedResult<Outcome>> {
   const { markdown, save, isSavingOptional = false, before = [], commit } = publication;
   let { outcome } = publication;
+  using _wait = control.showWait?.('writing the reports');
   const fail = (error: unknown): undefined => {
     control.onEvent({ type: 'error', error });
     const text = `the results could not be saved: ${errorMessage(error)}`;

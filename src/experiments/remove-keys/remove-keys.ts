@@ -16,6 +16,7 @@ import {
   sendNote,
   sendResult,
   sendText,
+  waitFor,
 } from '../control.ts';
 import { acceptEndpoints, readEndpoints } from '../../plan/flags/endpoints-flag.ts';
 import { formatCommands } from '../guards/full-store.ts';
@@ -65,7 +66,11 @@ export async function removeStoredKeys(
     errors.push(error);
     control.onEvent({ type: 'error', error });
   };
-  const runs = await findStoredRuns(directories, report);
+  const runs = await waitFor(
+    control,
+    'reading the stored runs',
+    findStoredRuns(directories, report),
+  );
   if (runs.length === 0) sendText(control, 'no stored run has written to a running cluster\n');
   const removed: Removal[] = [];
   const recoveries = new Set<string>();
@@ -81,7 +86,14 @@ export async function removeStoredKeys(
         timeoutNs: REQUEST_TIMEOUT_NS,
         onDiscovered,
       };
-      const keys = flags.dryRun === true ? undefined : await removeKeys(footprint, run, servers);
+      const keys =
+        flags.dryRun === true
+          ? undefined
+          : await waitFor(
+              control,
+              `removing the keys with the prefix ${run.keyPrefix}`,
+              removeKeys(footprint, run, servers),
+            );
       const count = keys === undefined ? 'the keys' : plural(keys, 'key');
       const action = flags.dryRun === true ? 'would remove' : 'removed';
       const line = `${action} ${count} with the prefix ${run.keyPrefix} from ${urls.map(describeEndpoint).join()}`;

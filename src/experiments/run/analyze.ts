@@ -37,6 +37,7 @@ import { hasFailed } from '../../harness/gates/result.ts';
 import { describeUndecodedResults } from '../../harness/gates/undecoded-results.ts';
 import { checkDurability } from './durability.ts';
 import { sendNote } from '../control.ts';
+import { StageWaits } from './view.ts';
 import { decideExcuses } from '../../results/excuses.ts';
 
 /** The checker's time budget after an interruption, when the user wants a quick exit. */
@@ -70,6 +71,8 @@ export async function analyzeRun(
 ): Promise<AnalyzedRun> {
   const [{ paths, control }, { plan, result, exits, findings }] = [context, recorded];
   const errors = [...recorded.errors];
+  using waits = new StageWaits(control);
+  waits.enter('judge');
   const attempt = <T>(step: Promise<T>): Promise<T | undefined> =>
     step.catch((error: unknown) => void errors.push(error));
   const manifest = await readManifest(paths.manifest).catch(() => undefined);
@@ -79,6 +82,9 @@ export async function analyzeRun(
   const checked = existsSync(paths.history)
     ? await attempt(checkHistory(recorded, context, staleness))
     : undefined;
+  using _wait = control.showWait?.(
+    checked?.valid === false ? 'violation found; diagnosing it' : 'analyzing the run',
+  );
   await recorded[Symbol.asyncDispose]();
   const verdict =
     checked && ((await attempt(labelVersions(checked, recorded, context))) ?? checked);

@@ -8,7 +8,7 @@ import type { HarnessErrorRecord } from '../../results/cluster-log.ts';
 import { SEND_ERRORS_ENV_VAR } from '../../report/text/print-failure.ts';
 import { toKnownExitCode } from '../../lib/exit-codes.ts';
 import { type Overdue, toOverdueExit } from './deadline.ts';
-import { interruptRun, superviseRun } from './supervise.ts';
+import { interruptRun, isHeartbeat, superviseRun } from './supervise.ts';
 import type { SimFlags } from '../sim/flags.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
 
@@ -44,11 +44,13 @@ export interface ChildRunResult<Result = RunJson> {
  * Runs a Gong command in a child process, so that neither a crash nor a hang of one run can stop the suite.
  *
  * @param signal - interrupts the child like Ctrl-C: it heals faults, stops and saves its results
+ * @param onViolation - see `RunHooks`
  */
 export async function runInChildProcess<Result = RunJson>(
   command: 'run' | 'sim',
   options: GivenOptions & Partial<SimFlags>,
   signal: AbortSignal,
+  onViolation?: (text: string) => void,
 ): Promise<ChildRunResult<Result>> {
   const startMs = performance.now();
   const args = buildChildArgs({ command, options: { ...options, json: true } });
@@ -69,6 +71,8 @@ export async function runInChildProcess<Result = RunJson>(
   const errors: HarnessErrorRecord[] = [];
   child.on('message', (message) => {
     if (isRunError(message)) errors.push(message);
+    else if (isHeartbeat(message) && typeof message.violation === 'string')
+      onViolation?.(escapeToOneLine(message.violation));
   });
   let stdout = '';
   child.stdout?.setEncoding('utf8').on('data', (chunk: string) => (stdout += chunk));

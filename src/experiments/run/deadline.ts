@@ -19,6 +19,8 @@ export interface Heartbeat {
   /** The stage that begins now. */
   readonly stage?: ChildStage;
   readonly directory?: string | undefined;
+  /** Announces a violation that the live check has found. */
+  readonly violation?: string;
   /** The fault that is about to be injected. */
   readonly fault?: { readonly name: string; readonly endsWithNodes: boolean };
 }

@@ -40,6 +40,7 @@ export function startHeartbeats(): RunHooks {
       sendHeartbeat({ directory });
     },
     onStage: (stage) => plan && sendHeartbeat({ stage: limitStage(stage, plan) }),
+    onViolation: (violation) => sendHeartbeat({ violation }),
     onInject({ kind, shape, victims }) {
       const isBuiltIn = (nemeses.get(kind)?.requires ?? 'hooks') !== 'hooks';
       const name = `${kind}${shape === 'custom' ? '' : `:${shape}`}${victims.length === 0 ? '' : ` on ${victims.join(', ')}`}`;

@@ -2,11 +2,13 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf, formatErrorForTerminal, formatStack } from '../../lib/failure-message.ts';
-import { buildRunJson, exitCodeName, hasCrashed } from '../../report/index.ts';
+import { buildRunJson, hasCrashed } from '../../report/index.ts';
+import { describeExitCode } from '../../report/text/exit.ts';
+import { hasStall } from '../../report/text/run-details.ts';
 import type { RunJson } from '../../report/json.ts';
 import { type RunPaths, runPaths } from '../../results/paths.ts';
 import { RunLog } from '../../results/run-log.ts';
-import { type ExperimentControl, sendNote, sendResult } from '../control.ts';
+import { type ExperimentControl, sendNote, sendResult, waitFor } from '../control.ts';
 import type { AnalyzedRun } from './analyze.ts';
 import { describeRemainingKeys, hasOperations, recordFootprint } from '../guards/footprint.ts';
 import type { RunContext } from './record.ts';
@@ -63,7 +65,8 @@ export async function publishRun(
     : undefined;
   const endWith = (exit: ExitCode, isPageWritten: boolean): RunEnding => {
     const meaning =
-      (exit === 0 ? nameAppliedExcuse(facts.outcome) : undefined) ?? exitCodeName(exit);
+      (exit === 0 ? nameAppliedExcuse(facts.outcome) : undefined) ??
+      describeExitCode(exit, hasStall(facts));
     const status = `exit ${exit} (${meaning})   seed ${seed}   ${paths.root}`;
     return { exit, status, keys, page: isPageWritten ? paths.report : undefined };
   };
@@ -71,9 +74,11 @@ export async function publishRun(
   sendErrors(errors, context);
   const isPrinted = flags.json !== true && view.showsSummary;
   if (isPrinted) sendRunSummary(control, run, endWith(known, hasPage), flags.verbose === true);
-  const unsaved = hasStoreFailed(facts, known)
-    ? ((await context.nodeData?.save(paths.archiveDir)) ?? [])
-    : [];
+  const { nodeData } = context;
+  const unsaved =
+    nodeData !== undefined && hasStoreFailed(facts, known)
+      ? await waitFor(control, 'saving the data of the nodes', nodeData.save(paths.archiveDir))
+      : [];
   for (const note of unsaved) sendNote(control, `${note}\n`);
   const late = await saveReports({
     paths,

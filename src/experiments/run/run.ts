@@ -17,6 +17,7 @@ import {
   sendResult,
   sendStart,
   sendProgress,
+  waitFor,
 } from '../control.ts';
 import { analyzeRun } from './analyze.ts';
 import { loadExpectFlagFile } from '../../plan/expectations.ts';
@@ -75,19 +76,25 @@ export async function performRun(
   const flags = resolveRunFlags(request);
   const note = (text: string): void => sendNote(control, text);
   const isDurationDefault = (request.unrecorded?.duration ?? options.duration) === undefined;
-  const planned = await planRun(flags, {
-    purpose,
-    isDurationDefault,
-    clusterKind: hooks.simulation?.clusterKind,
-  });
+  const clusterKind = hooks.simulation?.clusterKind;
+  const planning = planRun(flags, { purpose, isDurationDefault, clusterKind });
+  const planned = await waitFor(control, 'loading the target and the workload', planning);
   const isShared = planned.workloads.length > 1;
   // Of several workloads, only those without known violations stop the run.
   const expected = await loadExpectFlagFile(
     isShared ? { ...flags, stopOnViolation: false } : flags,
     note,
   );
-  const adapted = await adaptPlanToEngine(planned, note);
-  const plan = await adoptServerReportedSettings(adapted, control.signal);
+  const adapted = await waitFor(
+    control,
+    'asking the container engine',
+    adaptPlanToEngine(planned, note),
+  );
+  const plan = await waitFor(
+    control,
+    "reading the servers' settings",
+    adoptServerReportedSettings(adapted, control.signal),
+  );
   if (flags.dryRun === true) return sendPlanOnly(plan, argv, control);
   // `--max-disk` leaves no room for the archives, and they could not be marked as those of a planted bug.
   const keepsData = plan.rules.maxDiskBytes === undefined && plan.system.defect === undefined;
@@ -125,6 +132,7 @@ async function beginRun(
   hooks: RunHooks,
   control: ExperimentControl,
 ): Promise<RunContext> {
+  using _wait = control.showWait?.('preparing the run');
   const text = await formatPlan(plan, inputs.argv);
   await plan.system.clusterKind.requireAvailable?.();
   sendStart(control, INTERRUPT_MESSAGE);

@@ -53,6 +53,7 @@ export async function saveReports(options: {
 }): Promise<unknown[]> {
   const { paths, facts, time, control, isDiskBounded, html } = options;
   const { verdict } = facts;
+  using _wait = control.showWait?.('writing the reports');
   const errors: unknown[] = [];
   const attempt = async (step: () => void | Promise<void>): Promise<void> => {
     try {

@@ -88,6 +88,6 @@ function readCoreWaitMs(pid: number | undefined): number {
   }
 }
 
-function isHeartbeat(message: unknown): message is Heartbeat {
+export function isHeartbeat(message: unknown): message is Heartbeat {
   return (message as Partial<Heartbeat> | null)?.type === 'gong-heartbeat';
 }

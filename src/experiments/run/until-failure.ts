@@ -33,10 +33,15 @@ import {
 } from '../control.ts';
 import { publishResult } from '../outcome/publish.ts';
 import { demoteHeadings } from '../../report/markdown.ts';
+import { describeExitCode } from '../../report/text/exit.ts';
+import { hasStall } from '../../report/text/run-details.ts';
 
 const REPEATS_MAX = 100_000;
 
-type RepeatedRun = SearchRun & { readonly terms: RunTerms | undefined };
+type RepeatedRun = SearchRun & {
+  readonly terms: RunTerms | undefined;
+  readonly hasStalled: boolean;
+};
 
 export interface RepeatedRunRequest extends RunRequest {
   /** Replaces `performRun` in tests. */
@@ -70,7 +75,10 @@ export async function repeatUntilFailure(
       isOver = ['failed', 'aborted'].includes(classifyRunExit(run.exit));
       const excuse =
         hasExcusedViolations(run) && run.exit !== EXIT.violation ? ', with excused violations' : '';
-      sendNote(control, `run ${runs.length} of ${limit}: ${exitCodeName(run.exit)}${excuse}\n\n`);
+      sendNote(
+        control,
+        `run ${runs.length} of ${limit}: ${describeExitCode(run.exit, run.hasStalled)}${excuse}\n\n`,
+      );
     }
   } catch (error) {
     if (runs.length === 0) throw error;
@@ -97,7 +105,9 @@ export async function repeatUntilFailure(
     `${passed} of ${plural(runs.length, 'run')} passed`,
     ...(inconclusive > 0 ? [`${inconclusive} inconclusive`] : []),
     ...(isOver
-      ? [`run ${runs.length} ended with ${decided.exit} (${exitCodeName(decided.exit)})`]
+      ? [
+          `run ${runs.length} ended with ${decided.exit} (${describeExitCode(decided.exit, runs.at(-1)?.hasStalled === true)})`,
+        ]
       : []),
     ...(fix === undefined ? [] : [fix.text]),
   ];
@@ -143,5 +153,6 @@ async function performAndSummarize(
     excused: summary?.excused,
     durability: summary?.durability,
     terms: record?.manifest,
+    hasStalled: record !== undefined && hasStall(record),
   };
 }

@@ -1,5 +1,6 @@
 import { startRunJudge } from '../../analysis/checks/index.ts';
 import type { LiveHistoryChecker } from '../../analysis/judge/live-checker.ts';
+import type { EstablishedViolation } from '../../analysis/judge/live-judge.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Target } from '../../contracts/target.ts';
 import type { WorkloadOptions } from '../../harness/run-options.ts';
@@ -16,6 +17,7 @@ export interface WorkloadRecorderPorts {
   readonly clock: Clock;
   /** Prints a note, and adds it to the result of the run. */
   readonly note: (text: string) => void;
+  readonly onViolation?: ((violation: EstablishedViolation) => void) | undefined;
   /** See `startRunJudge`. */
   readonly usesThreads: boolean;
 }
@@ -91,7 +93,7 @@ export class WorkloadRecorder implements AsyncDisposable {
 
   #findChecker(): LiveHistoryChecker {
     const { model, isolation, allow, workload, stopOnViolation: isWatching } = this.#workload;
-    const { paths, clock, note, usesThreads } = this.#ports;
+    const { paths, clock, note, usesThreads, onViolation } = this.#ports;
     const settings = {
       model,
       isolation,
@@ -103,7 +105,13 @@ export class WorkloadRecorder implements AsyncDisposable {
     const limits = { memoryBytesMax: this.#run.rules.budget.memoryBytes, now: () => clock.now() };
     return getOrCreate(this.#checkers, JSON.stringify([settings, isWatching]), () =>
       this.#owned.use(
-        startRunJudge(paths.history, settings, { isWatching, note, usesThreads, ...limits }),
+        startRunJudge(paths.history, settings, {
+          isWatching,
+          note,
+          usesThreads,
+          onViolation,
+          ...limits,
+        }),
       ),
     );
   }

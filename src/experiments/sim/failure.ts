@@ -20,7 +20,7 @@ import {
   type ShrinkOptions,
   type ShrinkResult,
 } from '../../sim/search/index.ts';
-import { describeFailure, type FailureReport } from '../../sim/search/text.ts';
+import { describeFailure, type FailureReport, describeViolation } from '../../sim/search/text.ts';
 import { TraceWriter } from '../../sim/trace/trace.ts';
 import type { Violation } from '../../sim/violation.ts';
 import {
@@ -29,7 +29,7 @@ import {
   type SimContext,
   type TraceFileOptions,
 } from './plan.ts';
-import { sendText } from '../control.ts';
+import { sendText, wrapped } from '../control.ts';
 
 export interface SimFailure {
   readonly scenario: Scenario;
@@ -37,7 +37,7 @@ export interface SimFailure {
 }
 
 /**
- * Shrinks a failure, writes its files and prints it, even if the files cannot be written.
+ * Prints a failure, and then shrinks it and writes its files, if they can be written.
  *
  * @param source - the seed or schedule that reproduces the run; undefined for a corpus entry
  */
@@ -47,6 +47,7 @@ export async function reportFailure(
   source?: SeedOrScheduleFile,
 ): Promise<FailureReport> {
   const { plan } = context;
+  sendText(context, wrapped(describeViolation(failure.violation)));
   const files = await writeFailureFiles(context, failure).catch((error: unknown) => {
     if (!(error instanceof UserError)) throw error;
     context.onEvent({ type: 'error', error });
@@ -67,6 +68,7 @@ async function writeFailureFiles(
   const { plan } = context;
   const { resultsDir, defect } = plan;
   const { seed } = failure.scenario;
+  using _wait = context.showWait?.(`${plan.isShrunk ? 'shrinking' : 'saving'} the failure`);
   const directory = await createSimDir({ resultsDir, seed, startedAt: new Date() });
   const at = (name: string): string => path.join(directory, name);
   const [schedule, file] = [at('schedule.json'), at('shrunk.json')];

@@ -53,6 +53,7 @@ export async function runSimCommand(
   sendStart(control, 'stopping the search and reporting the finished runs');
   const warning = simTimeWarning(plan);
   if (warning !== undefined) sendNote(control, `note  ${warning}\n`);
+  using _wait = control.showWait?.('simulating');
   const { exit, json } = await simulate({
     ...control,
     plan,

@@ -25,6 +25,7 @@ import {
   sendResult,
   nestControl,
   wrapped,
+  waitFor,
 } from '../control.ts';
 import { decideOutcome } from '../outcome/outcome.ts';
 import { outcomeLines, outcomeText, outcomeMarkdown } from '../outcome/render.ts';
@@ -40,7 +41,7 @@ import {
 } from './publish.ts';
 import { formatErrorSummary } from '../../analysis/statistics/operation-counts.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
-import { makeRunView } from '../run/view.ts';
+import { makeMeasuringView } from '../run/view.ts';
 import { publishResult } from '../outcome/publish.ts';
 import { listSubjectLines } from '../../report/subject-facts.ts';
 import { findProbeReadMode } from '../../plan/probe-read-mode.ts';
@@ -66,7 +67,7 @@ export async function runProbe(
   const run = await perform(
     {
       options: { ...options, ...(readMode !== undefined && { readMode }) },
-      hooks: { view: { ...makeRunView(control), showsSummary: false }, keepsReads: true },
+      hooks: { view: makeMeasuringView(control), keepsReads: true },
     },
     nestControl(control),
   );
@@ -82,7 +83,9 @@ export async function runProbe(
     .flat()
     .map((text) => `errors: ${escapeToOneLine(text)}`);
   // The run has reported a history that cannot be read.
-  const staleness = await reads?.staleness().catch(() => undefined);
+  const staleness =
+    reads &&
+    (await waitFor(control, 'measuring the reads', reads.staleness()).catch(() => undefined));
   if (staleness === undefined || !hasMeasuredReads(staleness)) {
     const used = record.manifest?.config['readMode'];
     const mode = { readMode: typeof used === 'string' ? used : null };

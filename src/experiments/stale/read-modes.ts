@@ -38,7 +38,7 @@ import {
 } from '../../lib/options/values.ts';
 import { randomSeed } from '../../plan/inputs.ts';
 import { planSoleWorkload } from '../../plan/run-plan.ts';
-import { makeRunView } from '../run/view.ts';
+import { makeMeasuringView } from '../run/view.ts';
 import { listSubjectLines } from '../../report/subject-facts.ts';
 import type { Manifest } from '../../results/manifest.ts';
 
@@ -103,7 +103,7 @@ export async function compareReadModes(
     const { exit, directory } = await perform(
       {
         options: { ...shared, readMode, seed },
-        hooks: { view: { ...makeRunView(control), showsSummary: false } },
+        hooks: { view: makeMeasuringView(control) },
       },
       nestControl(control),
     ).catch((error: unknown) => {

@@ -27,6 +27,7 @@ import {
   sendResult,
   nestControl,
   wrapped,
+  waitFor,
 } from '../control.ts';
 import {
   type GivenOptions,
@@ -142,7 +143,11 @@ async function reportFileStaleness(
 ): Promise<FileStaleness> {
   const file = files.join(' + ');
   const judge = parseStalenessThresholds(flags.threshold);
-  const { staleness, manifest, directory, loaded } = await measureHistoryFile(files, flags, judge);
+  const { staleness, manifest, directory, loaded } = await waitFor(
+    control,
+    `measuring the reads of ${file}`,
+    measureHistoryFile(files, flags, judge),
+  );
   const thresholds = judge(staleness);
   const notes = collectReadingNotes(loaded, thresholds);
   const { fields } = loaded.modelled.history;

@@ -26,7 +26,7 @@ import { sendRemainingKeys, sendSeriesWrites } from '../guards/footprint.ts';
 import { defined } from '../../lib/assert.ts';
 import { markUnfinished } from '../outcome/unfinished.ts';
 import type { ProgressLabel } from '../compare/live.ts';
-import { type ExperimentControl, type ExperimentResult, sendNote } from '../control.ts';
+import { type ExperimentControl, type ExperimentResult, sendNote, waitFor } from '../control.ts';
 import { formatSweepTable } from './page.ts';
 import { listPlannedLoadLines } from '../compare/text.ts';
 import { buildCombinationLabels } from './sweep-report.ts';
@@ -41,11 +41,15 @@ export async function runSweepCommand(
   control: ExperimentControl,
 ): Promise<ExperimentResult> {
   const { flags, argv } = request;
-  const plan = await planSweep(request);
+  const plan = await waitFor(control, 'loading the variants', planSweep(request));
   const planned = buildSweepDefinition(plan);
   const root = sweepDirectoryPath(flags.resultsDir, planned);
   const folder = new SweepStore(root);
-  const resumption = await findResumableRuns(folder, { plan, definition: planned }, flags);
+  const resumption = await waitFor(
+    control,
+    'reading the stored runs',
+    findResumableRuns(folder, { plan, definition: planned }, flags),
+  );
   const { done, method, outdated, warning } = resumption;
   const definition = { ...planned, method };
   const { runs, runNs } = plan;
@@ -66,7 +70,11 @@ export async function runSweepCommand(
   const warnings = [warning ?? [], listVariantWarnings(plan.templates)].flat();
   for (const text of warnings) sendNote(control, `  warning: ${text}\n`);
   if (flags.dryRun === true) return { exit: EXIT.pass };
-  await refuseDataLossInSeries(configs, control.signal);
+  await waitFor(
+    control,
+    'inspecting the running clusters',
+    refuseDataLossInSeries(configs, control.signal),
+  );
   if (existsSync(root)) await (await lockFolder(root, 'this sweep'))[Symbol.asyncDispose]();
   if (outdated !== undefined)
     sendNote(control, `  the stored runs were moved to ${await folder.moveToArchive()}\n`);

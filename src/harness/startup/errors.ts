@@ -3,6 +3,7 @@ import type { NodeId } from '../../contracts/names.ts';
 import { listServerNodes } from '../../contracts/servers.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { lastLines } from '../../lib/log-tail.ts';
+import { RUN_OPTIONS } from '../../lib/options/table.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { TimestampedNodeExit } from '../../results/cluster-log.ts';
 import { nodeLogPath, type RunPaths } from '../../results/paths.ts';
@@ -95,12 +96,29 @@ export function notSettledError(start: FailedStart, waitedNs: number): UserError
     why: suspect === undefined ? why : why + formatLogTail(paths, suspect),
     fix:
       suspect === undefined
-        ? "check that the node is running and reachable, and that the target's probe sends the right request"
+        ? `check that the node is running and reachable, and ${describeTargetCheck(target)}`
         : mayNeedAddresses
           ? "check the node's log; if the store identifies its peers by their addresses, use --cluster netns"
           : "check the node's log, and run again when the machine is less busy",
     log: suspect && nodeLogPath(paths, suspect),
   });
+}
+
+function describeTargetCheck({ name }: FailedStart['target']): string {
+  return name === RUN_OPTIONS.target.default
+    ? `that it is Gong's own ${name} store, the default target; for any other store, pass --target`
+    : "that the target's probe sends the right request";
+}
+
+/** Names the nodes that do not respond, with the last error of a probe; undefined if all respond. */
+export function describeSilentNodes(
+  { nodes }: FailedStart['cluster'],
+  observer: FailedStart['observer'],
+): string | undefined {
+  const silent = nodes.filter((node) => observer.status(node) === undefined);
+  if (silent.length === 0) return undefined;
+  const [error] = silent.flatMap((node) => observer.lastProbeFailure(node)?.failure ?? []);
+  return `no response from ${silent.join(', ')}${error === undefined ? '' : ` (${error})`}`;
 }
 
 /** Lists the responding nodes, and the reason why each other node did not respond. */

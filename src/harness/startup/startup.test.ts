@@ -15,6 +15,7 @@ import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
 import { IDLE_RUN_HOOKS } from '../testing/idle-hooks.ts';
 import { executeSoleWorkload } from '../testing/sole-workload.ts';
+import { type FailedStart, notSettledError } from './errors.ts';
 
 const [CLIENT_PORT, PEER_PORT] = [7001, 7101];
 const PARTITION = { kind: 'partition', shape: 'one', atNs: SECOND, durationNs: SECOND, seed: '1' };
@@ -202,6 +203,21 @@ test('probes that time out are an infrastructure error, because the machine may 
     target: () => ({ probe: async () => ({ failure: 'no response', isTimeout: true }) }),
   });
   expect(error).toMatchObject({ kind: 'infrastructure', code: 'GONG-E033' });
+});
+
+test.each([
+  ['raft', 'the default target; for any other store, pass --target'],
+  ['mine', "that the target's probe sends the right request"],
+])('the error for silent running nodes of %s quotes the probe and advises', (name, advice) => {
+  const start = {
+    cluster: { nodes: [nodeId('n1')] },
+    observer: { status: () => undefined, lastProbeFailure: () => ({ failure: 'ECONNREFUSED' }) },
+    target: { name },
+  } as unknown as FailedStart;
+  expect(notSettledError(start, 15 * SECOND)).toMatchObject({
+    why: 'no node responded; n1: ECONNREFUSED',
+    fix: expect.stringContaining(advice),
+  });
 });
 
 test('the bootstrap step repeats until it succeeds or the time to start is over', async () => {

@@ -78,8 +78,6 @@ const RACE_NS = MILLISECOND;
 const AFFECTED_SHARE = 0.2;
 /** A client that has never returned a value correctly has a mistake of its own. */
 const CORRECT_VALUES_MIN = 20;
-/** Watches are rare. */
-const CORRECT_OBJECT_RESULTS_MIN = { list: 10, watch: 1 } as const;
 const INVENTED_NUMBER = 987_654_321;
 const GARBAGE = '\0\0\0';
 const UPDATES_WITH_RESULTS: ReadonlySet<string> = new Set(['txn', 'dequeue', 'incr']);
@@ -163,7 +161,7 @@ class DataCopy {
   readonly #ownWrites = new WeakMap<Session, Map<string, number>>();
   #crashes = 0;
   #valuesRead = 0;
-  readonly #resultsWithObjects = { list: 0, watch: 0 };
+  #hasWatched = false;
   #skipsGuard = false;
 
   constructor(clock: Clock, behaviours: ReadonlySet<Behaviour>) {
@@ -224,11 +222,10 @@ class DataCopy {
     const isEmpty =
       reads.length > 0 && reads.every(([, , read]) => [read ?? []].flat().length === 0);
     if (value !== null && !isEmpty) this.#valuesRead++;
-    // A client decodes the objects of lists and of watches separately, and either may long be empty.
-    if ((f === 'list' || f === 'watch') && this.has('mistyped-values')) {
-      const shown = this.#resultsWithObjects[f];
-      if (JSON.stringify(value).includes('"mod":')) this.#resultsWithObjects[f]++;
-      if (shown < CORRECT_OBJECT_RESULTS_MIN[f]) return false;
+    // Watches are rare, and a client decodes their events separately.
+    if (f === 'watch' && this.has('mistyped-values') && !this.#hasWatched) {
+      this.#hasWatched = asArrayOrEmpty(value).length > 0;
+      return false;
     }
     return value !== null && this.#valuesRead > CORRECT_VALUES_MIN;
   }

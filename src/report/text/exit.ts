@@ -21,6 +21,11 @@ export function exitCodeName(exit: number): string {
   return EXIT_CODE_NAMES[exit] ?? `exit ${exit}`;
 }
 
+/** Names an exit code for people. A stall shares its code with thresholds, but needs none. */
+export function describeExitCode(exit: number, hasStalled: boolean): string {
+  return hasStalled && exit === EXIT.thresholdBroken ? 'no progress' : exitCodeName(exit);
+}
+
 /** JUnit reports these exit codes as failures of the store, and all others as test errors. */
 export const STORE_FAILURE_EXIT_CODES: ReadonlySet<ExitCode> = new Set([
   EXIT.violation,

@@ -3,9 +3,14 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { describeProgress } from '../../experiments/run/text.ts';
 import type { RunProgress } from '../../harness/progress.ts';
 import { progressBar, RedrawableTerminalLines } from './live-block.ts';
-import { makeRunView, progressLines } from '../../experiments/run/view.ts';
+import {
+  makeRunView,
+  progressLines,
+  StageWaits,
+  describeLiveViolation,
+} from '../../experiments/run/view.ts';
 import { FakeTerminal } from '../../dev/testing/fake-terminal.ts';
-import { sendNote } from '../../experiments/control.ts';
+import { sendNote, sendStart } from '../../experiments/control.ts';
 import { showEvents } from '../../dev/testing/events.ts';
 
 const PROGRESS = {
@@ -25,7 +30,9 @@ test('the live block is redrawn in place below messages and erased at the end', 
   await showEvents(terminal, (control) => {
     const view = makeRunView(control);
     sendNote(control, 'the plan\n');
-    view.stage('settle');
+    sendStart(control, 'healing');
+    using waits = new StageWaits(control);
+    waits.enter('settle');
     expect(terminal.screenText).toBe('the plan\n  waiting for the cluster to settle');
     view.progress(PROGRESS);
     sendNote(control, 'interrupted: healing\n');
@@ -34,6 +41,7 @@ test('the live block is redrawn in place below messages and erased at the end', 
       'interrupted: healing',
     ]);
     expect(terminal.screenText).toContain('2431 ok/s   p50 3.10 ms   p99 12.0 ms');
+    waits.enter('judge');
     view.stage('judge');
     expect(terminal.screenText).toMatch(/^the plan\ninterrupted: healing\n {2}.*history$/);
   });
@@ -156,4 +164,12 @@ test('no live block is drawn with --json or on a dumb terminal', async () => {
   expect([await shows(), await shows({ json: true })]).toEqual([true, false]);
   vi.stubEnv('TERM', 'dumb');
   expect(await shows()).toBe(false);
+});
+
+test('an announced violation names what is known of it, and a possible excuse', () => {
+  const alone = { workload: undefined, mayBeExcused: false };
+  expect(describeLiveViolation({}, alone)).toBe('violation found');
+  expect(
+    describeLiveViolation({ key: 'k1', time: 2.1e9 }, { workload: 'lock', mayBeExcused: true }),
+  ).toBe('violation found at 2.100 s (key k1 of workload lock), which an excuse may cover');
 });

@@ -1,13 +1,18 @@
 import type { RunResults } from '../record.ts';
-import { exitCodeName } from './exit.ts';
+import { describeExitCode } from './exit.ts';
 import type { EarlyStopReason } from '../../results/cluster-log.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { formatTimeSinceStart } from '../../lib/duration.ts';
 
+export function hasStall({ findings }: Pick<RunResults, 'findings'>): boolean {
+  return findings.some(({ severity }) => severity === 'stall');
+}
+
 /** Formats the exit code of a run, such as `exit 1, violation`. */
-export function describeRunExit({ outcome }: RunResults): string {
+export function describeRunExit(run: RunResults): string {
+  const { outcome } = run;
   if (outcome === undefined) return 'the run did not finish';
-  return `exit ${outcome.exit}, ${exitCodeName(outcome.exit)}`;
+  return `exit ${outcome.exit}, ${describeExitCode(outcome.exit, hasStall(run))}`;
 }
 
 /** Names a key. JUnit test cases have this name, so it must not change. */

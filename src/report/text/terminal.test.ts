@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
-import { formatForTerminal } from './terminal.ts';
+import { formatForTerminal, wrapErrorText } from './terminal.ts';
 import { createDiscardingStream } from '../../dev/testing/fake-terminal.ts';
 
 const TEXT = [
@@ -33,4 +33,16 @@ test('a terminal without colour support gets no escape sequences', () => {
   expect(
     formatForTerminal(TEXT, createDiscardingStream({ columns: 80, colourDepth: 1 })),
   ).not.toContain('\u001B');
+});
+
+test('an error is wrapped between words and below its text, but only for a terminal', () => {
+  const error = 'GONG-E033  n1 did not respond in time\n  why   the connection was refused\n';
+  expect(wrapErrorText(error, createDiscardingStream())).toBe(error);
+  expect(wrapErrorText(error, createDiscardingStream({ columns: 30 })).split('\n')).toEqual([
+    'GONG-E033  n1 did not respond',
+    '           in time',
+    '  why   the connection was',
+    '        refused',
+    '',
+  ]);
 });

@@ -36,6 +36,16 @@ export function formatForTerminal(text: string, stream: OutputStream): string {
   return styled.join('\n');
 }
 
+/** Wraps an error message for a terminal, so that `why` and `fix` continue below their text. */
+export function wrapErrorText(text: string, stream: OutputStream): string {
+  if (stream.isTTY !== true) return text;
+  const wrap = (line: string): readonly string[] => {
+    const label = /^(?:GONG-E\d+ {2}| {2}(?:why|fix|log) {3})/.exec(line)?.[0];
+    return wrapLine(line, stream.columns || 80, label?.length);
+  };
+  return text.split('\n').flatMap(wrap).join('\n');
+}
+
 /** ASCII replacements for the symbols that Gong prints, for terminals without Unicode. */
 const ASCII_REPLACEMENTS: readonly (readonly [string, string])[] = [
   ['→', '->'],
@@ -64,8 +74,8 @@ export function countTerminalRows(line: string, stream: OutputStream): number {
   return wrapLine(line, columns).reduce((rows, part) => rows + rowsOf(part), 0);
 }
 
-/** Wraps a line at word boundaries. Continuation lines are indented by two more spaces. */
-function wrapLine(line: string, columns: number): readonly string[] {
+/** Wraps a line at word boundaries. By default, continuation lines are indented by two more spaces. */
+function wrapLine(line: string, columns: number, hangingColumns?: number): readonly string[] {
   if (line.length <= columns) return [line];
   const indent = /^ */.exec(line)?.[0] ?? '';
   const lines: string[] = [];
@@ -73,9 +83,9 @@ function wrapLine(line: string, columns: number): readonly string[] {
   for (const word of line.slice(indent.length).split(/(?<=\S) /)) {
     const isStart = current.trim() === '';
     const next = isStart ? `${current}${word}` : `${current} ${word}`;
-    if (!isStart && next.length > columns) {
+    if (!isStart && current.length >= (hangingColumns ?? 0) && next.length > columns) {
       lines.push(current);
-      current = `${indent}  ${word.trimStart()}`;
+      current = ' '.repeat(hangingColumns ?? indent.length + 2) + word.trimStart();
     } else current = next;
   }
   return [...lines, current];

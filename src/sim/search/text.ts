@@ -67,15 +67,19 @@ export function formatInterruptedRun(name: SeedOrSchedule): string {
   return `${nameOf(name)}  NOTHING PROVED  the run was interrupted\n`;
 }
 
-/** Formats a violation and the commands that reproduce it. */
-export function describeFailure(report: FailureReport): string {
-  const { violation, again, shrunk, trace, history, schedule } = report;
+export function describeViolation(violation: FailureReport['violation']): string {
   const lines = [
     `BROKEN  ${violation.invariant} (${violation.section})`,
     `  ${violation.sentence}`,
     `  at ${formatTimeSinceStart(violation.atNs)} of simulated time`,
-    `reproduce ${again}`,
   ];
+  return `${lines.join('\n')}\n`;
+}
+
+/** Formats the files of a violation and the commands that reproduce it. */
+export function describeFailure(report: FailureReport): string {
+  const { again, shrunk, trace, history, schedule } = report;
+  const lines = [`reproduce ${again}`];
   if (shrunk !== undefined) {
     lines.push(
       `shrunk    ${formatRunSizeAndDuration(shrunk.before)}`,

@@ -5,7 +5,7 @@ import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { type EpochReadCoverage, formatWorstAnomaly } from '../../../results/run-isolation.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 import type { EpochChecking, LiveHistoryChecker } from '../live-checker.ts';
-import type { FirstLiveViolation } from '../live-judge.ts';
+import type { EstablishedViolation, FirstLiveViolation } from '../live-judge.ts';
 import { wholeHistoryBytesMax } from './capacity.ts';
 import { type IsolationBudget, IsolationThread, judgeRunIsolation } from './judge.ts';
 import { type FoundAnomalies, type IsolationCheckSpec, partialVerdict } from './verdict.ts';
@@ -27,6 +27,8 @@ export interface IsolationJudgeOptions {
   readonly now: () => number;
   /** Reports a failure of live checking to the user. */
   readonly note: (text: string) => void;
+  /** Called with the first violation that a live check proves, even if `isWatching` is false. */
+  readonly onViolation?: ((violation: EstablishedViolation) => void) | undefined;
 }
 
 /**
@@ -144,6 +146,9 @@ export class LiveIsolationJudge implements LiveHistoryChecker {
       restNs = Math.max(CHECK_PAUSE_NS_MIN, pauseNs);
       const sentence = formatWorstAnomaly(verdict.transactions);
       if (sentence === undefined) continue;
+      // Later reads can reveal that an anomaly is of a tolerated kind.
+      if (this.#seen === undefined && this.#task.allow === undefined)
+        this.#options.onViolation?.({ time });
       this.#seen = verdict.transactions;
       if (isWatching) this.violation = { key: null, sentence, time };
     }
