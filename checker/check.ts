@@ -1,6 +1,6 @@
 import { decideWithBestEngine } from './engines/auto.ts';
 import type { Decision } from './engines/decision.ts';
-import { runToCompletion, withGrace, within, type Step } from './engines/run.ts';
+import { countSlices, runToCompletion, withGrace, within, type Step } from './engines/run.ts';
 import { unknownDecision } from './engines/wgl/slots.ts';
 import { requireRepeatableSteps, verifyInSlices } from './evidence/verify-witness.ts';
 import { collectEvidence } from './evidence/collect.ts';
@@ -105,7 +105,8 @@ export function* decideKey(
 ): Generator<Step, KeyVerdict> {
   const table = history instanceof Table ? history : Table.of(history, options.refused);
   const common = { key: table.key, operations: table.size };
-  const found = yield* decideWithBestEngine(table, model, budget, options.engine);
+  const deciding = decideWithBestEngine(table, model, budget, options.engine);
+  const { result: found, slices } = yield* countSlices(deciding);
   const { engine } = found;
   const decided =
     options.isReplayedByCaller === true ? found : yield* confirmOrder(found, table, model, budget);
@@ -121,7 +122,7 @@ export function* decideKey(
     return { ...common, valid: true, engine, witness: rowsToIds(table, decided.order) };
   }
   yield 'refuted';
-  const evidence = yield* collectEvidence(table, model, budget, decided);
+  const evidence = yield* collectEvidence(table, model, budget, decided, slices);
   return { ...common, valid: false, engine, ...evidence };
 }
 

@@ -19,6 +19,7 @@ export type {
   CounterexampleOperation,
   WriteShortage,
 } from './linearizability.ts';
+export type { CounterexampleStart, StartCase } from './verdict.ts';
 export type { Progress, StaleRead, Step, Stuck, UnknownReason } from './linearizability.ts';
 
 // Models: take one from `MODELS`, or write an `OwnModel` and convert it with `modelOf`.

@@ -1,5 +1,7 @@
 // Exports for Gong's own commands. They are not part of the package `gong/checker`.
 export { findSmallWitness, SMALL_HISTORY_OPS_MAX } from './engines/small-search.ts';
+export { replayCounterexample, verifyCounterexample } from './evidence/verify-counterexample.ts';
+export { groupBy } from './iterables.ts';
 export { canUseStrictReader } from './format/column-reader.ts';
 export { SET_READ_MESSAGE } from './format/edn/set-reads.ts';
 export type { EntryObserver, ObservedEntry } from './format/entry-observer.ts';

@@ -81,6 +81,29 @@ export interface CounterexampleOperation {
   readonly isOwn: boolean;
 }
 
+/** One way in which the history before a counterexample can have ended. */
+export interface StartCase {
+  readonly state: Json;
+  /** The ids of the earlier invocations that must still take effect. */
+  readonly pending: readonly number[];
+  /** The ids of those that may: they crashed, or they also fit earlier without changing the state. */
+  readonly optional: readonly number[];
+}
+
+/**
+ * Where a counterexample starts, if no synthetic operation establishes its state. Every legal order
+ * of the history up to `position` leads to one of the cases, or continues one with operations that
+ * are pending there. The counterexample has no legal order from any case.
+ */
+export interface CounterexampleStart {
+  /** The position of the last event before the counterexample. */
+  readonly position: number;
+  /** Several cases may have the same state. */
+  readonly cases: readonly StartCase[];
+  /** The number of weakened operations that could change a state, but are too many to list. */
+  readonly unlisted: number;
+}
+
 /**
  * A small set of operations that is not linearizable, regardless of the outcome of all others. All
  * other reads are removed, and all other writes are weakened: they may take effect at any time
@@ -100,6 +123,12 @@ export interface Counterexample {
     /** The position of the last event before the counterexample. */
     readonly position?: number;
   };
+  /**
+   * Present if the counterexample starts in the middle of the history without synthetic operations.
+   * Its operations then prove nothing from the model's initial state. `before` is present as well
+   * if the state is certain and `operations` lists all pending operations.
+   */
+  readonly start?: CounterexampleStart;
   /**
    * True if weakening any one completed operation makes the counterexample linearizable. False if
    * the budget ran out before that was established.

@@ -31,6 +31,17 @@ export function runToCompletion<T>(work: Generator<Step, T>): T {
   }
 }
 
+/** Runs a generator and counts its slices, a measure of its cost that is the same on every machine. */
+export function* countSlices<T>(
+  work: Generator<Step, T>,
+): Generator<Step, { readonly result: T; readonly slices: number }> {
+  for (let slices = 0; ; slices++) {
+    const step = work.next();
+    if (step.done === true) return { result: step.value, slices };
+    yield step.value;
+  }
+}
+
 /** Runs a generator until the deadline. Returns undefined if it does not finish in time. */
 export function* within<T>(
   budget: Budget,

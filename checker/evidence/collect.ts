@@ -4,6 +4,7 @@ import type { Model } from '../models/model.ts';
 import type { Table } from '../history/table.ts';
 import type { Budget, Counterexample, Stuck, WriteShortage, StaleRead } from '../verdict.ts';
 import { findCounterexample } from './counterexample.ts';
+import { collectEvidenceBySweep, replaceUnreadable } from './middle/evidence.ts';
 import { SMALL_COUNTEREXAMPLE_OPS_MAX } from './minimization.ts';
 import { WorkBudget } from './work-budget.ts';
 import { sentenceOf } from './explanation.ts';
@@ -21,28 +22,42 @@ export interface ViolationEvidence {
   readonly sentence: string;
 }
 
-/** Collects the evidence for a refuted history, within the remaining budget. */
+/**
+ * Collects the evidence for a refuted history, within the remaining budget.
+ *
+ * @param slices - the number of slices that the refutation took
+ */
 export function* collectEvidence(
   table: Table,
   model: Model,
   budget: Budget,
   refuted: NotLinearizable,
+  slices: number,
 ): Generator<Slice, ViolationEvidence> {
   const staleReads = findStaleReads(table, model);
   yield 'running';
   const first = staleReads[0]?.read;
   const proof =
     refuted.byRank ?? (first === undefined ? undefined : completionRank(table, first.id));
-  const stuck = yield* locateFirstViolation(table, model, budget, { ...refuted, byRank: proof });
+  // The other searches for evidence use what they know about the operations of built-in models.
+  const isSwept = model.isMutated !== undefined && proof === undefined;
+  const refutation = { table, model, budget, slices };
+  const swept = isSwept ? yield* collectEvidenceBySweep(refutation) : undefined;
+  const bounds = { ...refuted, byRank: proof };
+  const stuck = swept?.stuck ?? (yield* locateFirstViolation(table, model, budget, bounds));
   // The prefix that ends with this completion has no legal order, so later events are irrelevant.
   const byRank = completionRank(table, stuck.operation.id) ?? table.events.length - 1;
   const effort = WorkBudget.forCounterexample(budget, table.size);
   const stale = staleReads.find(({ read }) => read.id === stuck.operation.id);
   const wanted = model.overwrite?.(stuck.operation)?.requires;
   const known = { ...refuted, byRank, stale, wanted };
-  const found = yield* findCounterexample(table, model, known, effort);
+  const found = swept?.found ?? (yield* findCounterexample(table, model, known, effort));
   yield 'running';
-  const evidence = { stuck, counterexample: found?.counterexample, staleReads };
+  const counterexample =
+    isSwept || proof !== undefined
+      ? found?.counterexample
+      : yield* replaceUnreadable(found?.counterexample, stuck, refutation);
+  const evidence = { stuck, counterexample, staleReads };
   const size = evidence.counterexample?.operations.filter(({ isWeak }) => !isWeak).length;
   const isSmall = size !== undefined && size <= SMALL_COUNTEREXAMPLE_OPS_MAX;
   if (!isSmall && refuted.shortage !== undefined && byRank === refuted.byRank) {

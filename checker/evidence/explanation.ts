@@ -48,7 +48,7 @@ export function sentenceOf(
     explainRegisterViolation(context) ??
     explainDataStructureViolation(context) ??
     explainByRejection(stuck, context) ??
-    explainByListingOperations(context)
+    explainByListingOperations(context, counterexample.start !== undefined)
   );
 }
 
@@ -81,7 +81,7 @@ function explainByRejection(
 }
 
 /** The fallback if no specific explanation applies. */
-function explainByListingOperations(context: ExplanationContext): string {
+function explainByListingOperations(context: ExplanationContext, hasStart: boolean): string {
   const { model, strong, all, synthetic, before, phrases } = context;
   const key = all[0] === undefined ? '' : formatKeySuffix(all[0]);
   const strongIds = new Set([...strong, ...synthetic].map(({ id }) => id));
@@ -93,7 +93,9 @@ function explainByListingOperations(context: ExplanationContext): string {
   });
   const more = strong.length - listed.length;
   const rest = more > 0 ? `, and ${more} more` : '';
-  const from = before === undefined ? '' : `; ${describeStateAtCut(before.state, model, phrases)}`;
+  const uncertain = hasStart ? '; the earlier operations reach no state that allows this' : '';
+  const from =
+    before === undefined ? uncertain : `; ${describeStateAtCut(before.state, model, phrases)}`;
 
   const others =
     weak === 0

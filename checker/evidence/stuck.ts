@@ -145,7 +145,7 @@ function* sampleFinalStates(
 }
 
 /** @param rank - the stuck operation's completion. Operations that complete later are pending. */
-function* describeStuckOperation(
+export function* describeStuckOperation(
   { table, model, effort }: { table: Table; model: Model; effort: WorkBudget },
   rank: number,
   found: PrefixLinearization | undefined,

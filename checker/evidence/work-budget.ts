@@ -60,6 +60,11 @@ export class WorkBudget {
     );
   }
 
+  /** Returns a budget of so many work units, for work that makes no decisions with an engine. */
+  static of(budget: Budget, work: number): WorkBudget {
+    return new WorkBudget(budget, work, TIME_SLICES_PER_CHECK_MAX);
+  }
+
   /** Returns a share in (0, 1] of the remaining budget, for an attempt that may fail. */
   subBudget(share: number): WorkBudget {
     return new WorkBudget(this.#budget, this.#left * share, this.#slicesMax, this);

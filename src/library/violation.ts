@@ -3,6 +3,7 @@ import { timelineSvg } from '../report/failure/timeline-svg.ts';
 import { sanitizeLine } from '../report/markdown.ts';
 import { timelineText } from '../report/text/timeline.ts';
 import { serializeElement } from '../report/xml.ts';
+import { listStartStates } from '../results/start-states.ts';
 import type { CounterexampleOperation, NonLinearizableKeyReport } from '../results/verdict.ts';
 
 const TIMELINE_COLUMNS = 100;
@@ -54,6 +55,10 @@ export function describeViolation(violation: Violation): string {
       const role = concurrent.includes(operation) ? ' (concurrent, not part of the proof)' : '';
       return `#${number} ${sanitizeLine(description)}: ${when}${role}`;
     });
+  // Without `start`, a synthetic call shows the state.
+  const { counterexample } = failure;
+  const states = counterexample?.start && listStartStates(counterexample, POSITION_NOUN);
+  if (states) calls.unshift(`The earlier calls left ${sanitizeLine(states.join(' or '))}.`);
   const legend = 'The start and the end of each call are events, numbered in their order.';
   return [...lines, '', ...timelineText(layout, TIMELINE_COLUMNS), '', ...calls, legend].join('\n');
 }

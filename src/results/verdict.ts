@@ -94,6 +94,22 @@ export interface CounterexampleOperation extends ReportedOperation {
   readonly isOwn: boolean;
 }
 
+/** A state that the legal orders of the history before a counterexample can have reached. */
+export interface ReportedStartState {
+  readonly state: Json;
+  readonly description: string;
+  /** The lines of the counterexample's operations that have already taken effect in this state. */
+  readonly appliedLines: readonly number[];
+}
+
+export interface ReportedStart {
+  /** The first few of `statesTotal` states. */
+  readonly states: readonly ReportedStartState[];
+  readonly statesTotal: number;
+  /** The number of weak operations that could change a state, but are too many to list. */
+  readonly unlisted: number;
+}
+
 /** A small set of operations that is not linearizable, regardless of all other operations. */
 export interface ReportedCounterexample {
   /**
@@ -106,6 +122,11 @@ export interface ReportedCounterexample {
    * history.
    */
   readonly before: string | null;
+  /**
+   * Present if the counterexample starts in the middle of the history without a synthetic operation.
+   * Its operations then prove nothing from the model's initial state.
+   */
+  readonly start?: ReportedStart;
   /** The operations in invocation order. */
   readonly operations: readonly CounterexampleOperation[];
 }

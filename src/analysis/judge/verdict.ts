@@ -133,8 +133,8 @@ function toReportedWriteShortage(
 
 /** Describes a counterexample's operations, marking those whose results are irrelevant. */
 function toReportedCounterexample(
-  { isMinimal, operations }: Counterexample,
-  { before }: ShownStates,
+  { isMinimal, operations, start }: Counterexample,
+  { before, start: shownStart }: ShownStates,
   context: ModelAndLineMapper,
   columns: Columns,
 ): ReportedCounterexample {
@@ -148,9 +148,20 @@ function toReportedCounterexample(
       isOwn: isOwn || recorded.id < 0,
     };
   });
+  const phrases = new Phrases(columns);
+  const reportedStart = shownStart && {
+    states: shownStart.states.map(({ state, description, applied }) => ({
+      state,
+      description: phrases.ofModel(description, model),
+      appliedLines: parts.filter(({ id }) => applied.includes(id)).map(({ line }) => line),
+    })),
+    statesTotal: shownStart.statesTotal,
+    unlisted: start?.unlisted ?? 0,
+  };
   return {
     isMinimal,
-    before: before === undefined ? null : new Phrases(columns).ofModel(before, model),
+    before: before === undefined ? null : phrases.ofModel(before, model),
+    ...(reportedStart && { start: reportedStart }),
     operations: parts,
   };
 }

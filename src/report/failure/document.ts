@@ -9,6 +9,7 @@ import {
 import { describeActiveFault } from '../text/faults.ts';
 import { describeOperation, formatProcess } from '../../results/operation-text.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
+import { listStartStates } from '../../results/start-states.ts';
 import { codeBlock, escapeMarkdown, markdownTable } from '../markdown.ts';
 import { timelineSvg } from './timeline-svg.ts';
 import { timelineText } from '../text/timeline.ts';
@@ -138,17 +139,15 @@ function renderFailureSection(
 }
 
 /** Explains what a counterexample proves and how to read its timeline. */
-function describeCounterexample(
-  { isMinimal, before, operations }: ReportedCounterexample,
-  drawn: number,
-): string {
+function describeCounterexample(counterexample: ReportedCounterexample, drawn: number): string {
+  const { isMinimal, start, operations } = counterexample;
+  const states = listStartStates(counterexample).join(' or ');
   const weak = operations.filter(({ isWeak }) => isWeak).length;
   const strong = operations.length - weak;
   const crashed = operations.filter(({ outcome }) => outcome === 'info').length;
   const own = operations.some(({ isOwn }) => isOwn);
   const statements = [
-    before !== null &&
-      `Every linearization of the earlier history leaves ${escapeMarkdown(before)}.`,
+    states !== '' && `Every linearization of the earlier history leaves ${escapeMarkdown(states)}.`,
     strong === 1
       ? 'This operation cannot be linearized, regardless of the outcome of all others.'
       : `These ${strong} operations cannot be linearized, regardless of the outcome of all others.`,
@@ -162,6 +161,11 @@ function describeCounterexample(
       `${crashed} more operations with unknown outcome (dashed) may take effect once at any time after ` +
         'the invocation, or never.',
     own && 'The grey operation is synthetic: it summarizes the earlier history.',
+    start !== undefined &&
+      start.unlisted > 0 &&
+      `The proof also allows for ${plural(start.unlisted, 'more operation')}, whose results it does not need.`,
+    start !== undefined &&
+      'The counterexample is not stored as a history, because it does not start in the initial state.',
     drawn < operations.length &&
       (drawn === strong
         ? 'Only the operations that the proof needs are shown.'
@@ -218,8 +222,8 @@ function describeFirstNonLinearizable(failure: NonLinearizableKeyReport): readon
   const { couldNotPlace, stuck, instantForm } = failure;
   const where = stuck.isExact
     ? 'The history is linearizable up to this operation, which cannot be linearized:'
-    : 'The history is not linearizable at this operation. The budget ran out, so an earlier ' +
-      'operation may already fail:';
+    : 'The history is not linearizable at this operation. The budget ran out, so another ' +
+      'operation may be the first to fail:';
   const lines = [where, '', `- ${escapeMarkdown(describeOperation(couldNotPlace, instantForm))}`];
   if (stuck.note !== null) lines.push(`- ${escapeMarkdown(stuck.note)}`);
   if (stuck.placed > 0) {

@@ -19,7 +19,8 @@ export class CounterexampleHistory {
   #mark: HistoryEvent | undefined;
 
   constructor(counterexample: NonLinearizableKeyReport['counterexample'] | undefined) {
-    this.#parts = counterexample?.operations ?? [];
+    // A check starts in the initial state, so its verdict would say nothing about other start states.
+    this.#parts = counterexample?.start === undefined ? (counterexample?.operations ?? []) : [];
     const recorded = this.#parts.filter(({ isOwn }) => !isOwn);
     this.#wanted = new Set(recorded.flatMap(({ id, returnIndex }) => [id, returnIndex ?? id]));
   }

@@ -19,6 +19,7 @@ import {
   type UndecidedReason,
   failuresInOrder,
 } from '../../results/verdict.ts';
+import { listStartStates } from '../../results/start-states.ts';
 import { formatCheckTime } from './check-time.ts';
 import { formatTable } from './table.ts';
 import { describeShortageLines } from './write-shortage.ts';
@@ -115,7 +116,7 @@ export function explainFailure(
     `  cannot be linearized: ${describeOperation(couldNotPlace, form)}`,
   ];
   if (!stuck.isExact) {
-    lines.push('    (the budget ran out, so an earlier operation may already fail)');
+    lines.push('    (the budget ran out, so another operation may be the first to fail)');
   }
   if (stuck.note !== null) lines.push(`    ${stuck.note}`);
   if (stuck.placed > 0) {
@@ -148,7 +149,7 @@ export function explainFailure(
 function explainCounterexample(failure: NonLinearizableKeyReport): readonly string[] {
   const { counterexample, couldNotPlace, instantForm: form } = failure;
   if (!counterexample) return [];
-  const { isMinimal, before, operations } = counterexample;
+  const { isMinimal, start, operations } = counterexample;
   // When there are too many operations, show only those that the proof needs.
   const proof = operations.filter(({ isWeak }) => !isWeak);
   const shownParts = (operations.length > COUNTEREXAMPLE_OPS_MAX ? proof : operations).slice(
@@ -162,10 +163,12 @@ function explainCounterexample(failure: NonLinearizableKeyReport): readonly stri
       ? `${text} [result not needed for the proof]`
       : `${text} [may take effect at any later time, or never]`;
   });
-  const hidden = operations.length - shownParts.length;
+  const hidden = operations.length - shownParts.length + (start?.unlisted ?? 0);
   const count = proof.length;
   return [
-    ...(before === null ? [] : [`  the earlier history left ${before}`]),
+    ...listStartStates(counterexample).map((state, i) =>
+      i === 0 ? `  the earlier history left ${state}` : `    or ${state}`,
+    ),
     `  ${isMinimal ? 'Minimal counterexample' : 'Counterexample'} (${plural(count, 'operation')}):`,
     ...lines,
     ...(hidden > 0 ? [`    … and ${hidden} more`] : []),
