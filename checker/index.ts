@@ -21,6 +21,7 @@ export type {
 } from './linearizability.ts';
 export type { Clue, Explanation, ExplanationOf } from './linearizability.ts';
 export type { ShownState, StateTrace } from './linearizability.ts';
+export type { CounterexampleStart, StartCase } from './verdict.ts';
 export type { Progress, StaleRead, Step, Stuck, UnknownReason } from './linearizability.ts';
 
 // Models: take one from `MODELS`, or write an `OwnModel` and convert it with `modelOf`.

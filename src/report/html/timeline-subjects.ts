@@ -202,9 +202,8 @@ function listViolationNotes({
   const notes: string[] = [];
   const proof = (counterexample?.operations ?? []).filter(({ isWeak }) => !isWeak).length;
   const needsStart = explanation === undefined || proof > 1;
-  if (needsStart && counterexample !== null && counterexample.before !== null) {
-    notes.push(`The earlier history left ${counterexample.before}.`);
-  }
+  const states = needsStart ? listStartStates(counterexample) : [];
+  if (states.length > 0) notes.push(`The earlier history left ${states.join(', or ')}.`);
   if (proof > 1) {
     const minimal = counterexample?.isMinimal === true;
     notes.push(
