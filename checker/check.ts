@@ -1,9 +1,13 @@
-import { decideWithBestEngine } from './engines/auto.ts';
-import type { Decision } from './engines/decision.ts';
+import { decideWithBestEngine, ENGINES } from './engines/auto.ts';
+import type { Decision, EngineDecision } from './engines/decision.ts';
+import { checkEachKey } from './engines/declared-counter/keys.ts';
+import { decideWithDeclaredCounter } from './engines/declared-counter/search.ts';
 import { runToCompletion, withGrace, within, type Step } from './engines/run.ts';
 import { unknownDecision } from './engines/wgl/slots.ts';
 import { requireRepeatableSteps, verifyInSlices } from './evidence/verify-witness.ts';
 import { collectEvidence } from './evidence/collect.ts';
+import { COUNTER_PREMISE } from './evidence/counter-fall.ts';
+import { describeProgress } from './evidence/progress.ts';
 import { rowsToIds } from './evidence/stuck.ts';
 import type { Operation } from './history/history.ts';
 import type { Model } from './models/model.ts';
@@ -104,25 +108,35 @@ export function* decideKey(
   options: DecideOptions & { readonly isReplayedByCaller?: boolean } = {},
 ): Generator<Step, KeyVerdict> {
   const table = history instanceof Table ? history : Table.of(history, options.refused);
-  const common = { key: table.key, operations: table.size };
-  const found = yield* decideWithBestEngine(table, model, budget, options.engine);
-  const { engine } = found;
+  const found = yield* decide(table, model, budget, options.engine);
+  const { engine, counter } = found;
+  const common = { key: table.key, operations: table.size, ...(counter && { counter }) };
   const decided =
     options.isReplayedByCaller === true ? found : yield* confirmOrder(found, table, model, budget);
   if (decided.type === 'unknown') {
-    const { provenRank, reason } = decided;
-    const progress = {
-      completions: table.completed,
-      completionsProven: countCompletionsBefore(table, provenRank),
-    };
-    return { ...common, valid: 'unknown', engine, reason, progress };
+    const progress = yield* describeProgress(table, model, budget, decided);
+    return { ...common, valid: 'unknown', engine, reason: decided.reason, progress };
   }
   if (decided.type === 'linearizable') {
     return { ...common, valid: true, engine, witness: rowsToIds(table, decided.order) };
   }
   yield 'refuted';
   const evidence = yield* collectEvidence(table, model, budget, decided);
-  return { ...common, valid: false, engine, ...evidence };
+  const premise = counter?.type === 'relied-on' ? `; ${COUNTER_PREMISE}` : '';
+  return { ...common, valid: false, engine, ...evidence, sentence: evidence.sentence + premise };
+}
+
+/** SAFETY: only a verdict may use a declared counter. The searches for evidence cannot test it. */
+function* decide(
+  table: Table,
+  model: Model,
+  budget: Budget,
+  forced: EngineName | undefined,
+): Generator<Step, EngineDecision> {
+  const { counter } = model;
+  if (counter === undefined || (forced !== undefined && ENGINES.get(forced)?.name !== 'wgl'))
+    return yield* decideWithBestEngine(table, model, budget, forced);
+  return { ...(yield* decideWithDeclaredCounter(table, model, counter, budget)), engine: 'wgl' };
 }
 
 function* confirmOrder(
@@ -139,13 +153,6 @@ function* confirmOrder(
   if (replayed.result === undefined) return decided;
   requireRepeatableSteps(model, replayed.result);
   throw new Error(`the witness does not replay: ${replayed.result}`);
-}
-
-function countCompletionsBefore(table: Table, rank: number): number {
-  const end = Math.min(rank, table.events.length);
-  let count = 0;
-  for (let i = 0; i < end; i++) count += (table.events[i] as number) & 1;
-  return count;
 }
 
 /** Checks the operations of one key for linearizability: `decideKey`, run to completion. */
@@ -172,10 +179,11 @@ export function checkHistory(
 ): Verdict {
   const byKey = refused === undefined ? undefined : partition(refused);
   const parts = [...partition(operations).values()].toSorted((a, b) => a.length - b.length);
-  const keys = parts.map((part, i) => {
+  const checked = checkEachKey(parts, model, (part, its, partsLeft) => {
     const now = budget.now();
-    const deadlineNs = now + (budget.deadlineNs - now) / (parts.length - i);
-    return checkKey(part, model, { ...budget, deadlineNs }, { refused: byKey?.get(part[0]?.key) });
+    const deadlineNs = now + (budget.deadlineNs - now) / partsLeft;
+    return checkKey(part, its, { ...budget, deadlineNs }, { refused: byKey?.get(part[0]?.key) });
   });
+  const keys = Array.from(checked, ([, verdict]) => verdict);
   return { valid: combine(keys), keys };
 }

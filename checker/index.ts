@@ -23,6 +23,8 @@ export type { Progress, StaleRead, Step, Stuck, UnknownReason } from './lineariz
 
 // Models: take one from `MODELS`, or write an `OwnModel` and convert it with `modelOf`.
 export { checkModel, inferModel, ModelFault, modelOf, MODELS } from './linearizability.ts';
+export type { CounterUse } from './linearizability.ts';
+export type { OwnCounter } from './models/own-model-contract.ts';
 export type { Call, Model, Outcome, OwnModel } from './linearizability.ts';
 export type { ModelName } from './api/model-names.ts';
 export type { CheckModelOptions, ModelLaw, ModelProblem } from './linearizability.ts';

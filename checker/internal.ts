@@ -1,4 +1,6 @@
 // Exports for Gong's own commands. They are not part of the package `gong/checker`.
+export { checkEachKey } from './engines/declared-counter/keys.ts';
+export { isOwnCounter, withoutCounter } from './models/declared-counter.ts';
 export { findSmallWitness, SMALL_HISTORY_OPS_MAX } from './engines/small-search.ts';
 export { canUseStrictReader } from './format/column-reader.ts';
 export { SET_READ_MESSAGE } from './format/edn/set-reads.ts';

@@ -146,6 +146,7 @@ export {
   type CounterexampleOperation,
   type EngineName,
   type KeyVerdict,
+  type CounterUse,
   type Progress,
   type Stuck,
   type UnknownReason,

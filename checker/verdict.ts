@@ -132,7 +132,20 @@ export interface Progress {
   readonly completionsProven: number;
   /** The total number of completions. */
   readonly completions: number;
+  /** The operation that completes next, which no order got past. Absent if no search has begun. */
+  readonly stoppedAt?: {
+    readonly operation: Operation;
+    /** Why the model rejects it after the longest order; undefined if it does not, or time ran out. */
+    readonly rejection: string | undefined;
+  };
 }
+
+/** What a model's declared counter (`OwnModel.counter`) means for a verdict. */
+export type CounterUse =
+  /** The violation is proven only if the declaration holds. It held in every step that was tested. */
+  | { readonly type: 'relied-on' }
+  /** A step breaks the declaration, so the verdict was reached without it. */
+  | { readonly type: 'wrong'; readonly problem: string };
 
 /** The verdict for one key, with a witness if it is valid and evidence if it is not. */
 export type KeyVerdict =
@@ -143,12 +156,14 @@ export type KeyVerdict =
       readonly engine: EngineName;
       /** A linearization: operation ids in an order that satisfies the model and real time. */
       readonly witness: Int32Array;
+      readonly counter?: CounterUse;
     }
   | {
       readonly valid: false;
       readonly key: string | undefined;
       readonly operations: number;
       readonly engine: EngineName;
+      readonly counter?: CounterUse;
       readonly stuck: Stuck;
       /** Undefined if the budget ran out, or if the counterexample would be too long to read. */
       readonly counterexample: Counterexample | undefined;
@@ -167,6 +182,7 @@ export type KeyVerdict =
       readonly engine: EngineName | undefined;
       readonly reason: UnknownReason;
       readonly progress: Progress;
+      readonly counter?: CounterUse;
     };
 
 /** The verdict for a history: false if any key is invalid, else `unknown` if any key is. */

@@ -1,6 +1,7 @@
+import type { Json } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import type { Table } from '../history/table.ts';
-import type { Budget, EngineName, UnknownReason } from '../verdict.ts';
+import type { Budget, CounterUse, EngineName, UnknownReason } from '../verdict.ts';
 import type { Slice } from './run.ts';
 
 /**
@@ -16,12 +17,36 @@ export type Decision =
       readonly needsReplay?: true;
     }
   | NotLinearizable
-  | {
-      readonly type: 'unknown';
-      readonly reason: UnknownReason;
-      /** The operations that completed before this rank are proven to have a legal order. */
-      readonly provenRank: number;
-    };
+  | Undecided;
+
+export interface Undecided {
+  readonly type: 'unknown';
+  readonly reason: UnknownReason;
+  /** The operations that completed before this rank are proven to have a legal order. */
+  readonly provenRank: number;
+  /** That order, if the engine has one. */
+  readonly furthest?: FurthestOrder | undefined;
+}
+
+/** The legal order with which a search got furthest. */
+export interface FurthestOrder {
+  readonly rows: () => Int32Array;
+  /** The state after the order, if the search has kept it. */
+  readonly state?: Json | undefined;
+}
+
+/** A legal order, as rows of a table that may hold only a prefix of the history. */
+export interface LegalOrder {
+  readonly table: Table;
+  readonly rows: Int32Array;
+}
+
+/** An operation saw the counter at `to`, after the row `earlier` had completed with a higher one. */
+export interface CounterFall {
+  readonly earlier: number;
+  readonly from: number;
+  readonly to: number;
+}
 
 /** The decision that no legal order exists, with any evidence that the engine found on the way. */
 export interface NotLinearizable {
@@ -43,6 +68,10 @@ export interface NotLinearizable {
    * shortest non-linearizable prefix.
    */
   readonly orderBefore?: () => Int32Array;
+  /** The table of the rows of `orderBefore`, if that is a prefix of the history. */
+  readonly orderTable?: Table;
+  /** Present if the operation that completes at `byRank` saw a declared counter fall. */
+  readonly fall?: CounterFall | undefined;
   /** The prefix up to this rank is proven linearizable, so the first violation comes later. */
   readonly provenRank?: number;
   /** Present if too few mutations explain the observations of a value, the last one at `byRank`. */
@@ -57,7 +86,10 @@ export interface SeparatedObservation {
 }
 
 /** A decision, with the name of the engine that made it. */
-export type EngineDecision = Decision & { readonly engine: EngineName };
+export type EngineDecision = Decision & {
+  readonly engine: EngineName;
+  readonly counter?: CounterUse;
+};
 
 export interface EngineBudget extends Budget {
   /** Present while evidence is collected. Each call of `now` then counts as a slice of work. */

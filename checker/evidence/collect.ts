@@ -3,6 +3,7 @@ import type { Slice } from '../engines/run.ts';
 import type { Model } from '../models/model.ts';
 import type { Table } from '../history/table.ts';
 import type { Budget, Counterexample, Stuck, WriteShortage, StaleRead } from '../verdict.ts';
+import { explainCounterFall } from './counter-fall.ts';
 import { findCounterexample } from './counterexample.ts';
 import { SMALL_COUNTEREXAMPLE_OPS_MAX } from './minimization.ts';
 import { WorkBudget } from './work-budget.ts';
@@ -34,6 +35,8 @@ export function* collectEvidence(
   const proof =
     refuted.byRank ?? (first === undefined ? undefined : completionRank(table, first.id));
   const stuck = yield* locateFirstViolation(table, model, budget, { ...refuted, byRank: proof });
+  if (refuted.fall !== undefined)
+    return { stuck, staleReads, ...explainCounterFall(table, refuted.fall, stuck.operation) };
   // The prefix that ends with this completion has no legal order, so later events are irrelevant.
   const byRank = completionRank(table, stuck.operation.id) ?? table.events.length - 1;
   const effort = WorkBudget.forCounterexample(budget, table.size);

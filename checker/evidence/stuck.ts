@@ -40,13 +40,13 @@ export function* locateFirstViolation(
   table: Table,
   model: Model,
   budget: Budget,
-  { byRank: provedBy, conflict, orderBefore, provenRank = 0 }: ViolationRankBounds,
+  { byRank: provedBy, conflict, orderBefore, orderTable, provenRank = 0 }: ViolationRankBounds,
 ): Generator<Slice, Stuck> {
   const effort = WorkBudget.forBisection(budget, table.size);
   const context = { table, model, effort };
   if (provedBy !== undefined && orderBefore !== undefined) {
     const states = yield* sampleFinalStates(table, provedBy + 1, model, budget);
-    const order = { table, rows: orderBefore() };
+    const order = { table: orderTable ?? table, rows: orderBefore() };
     return yield* describeStuckOperation(context, provedBy, order, states);
   }
   const completions = completionRanks(table);
@@ -94,7 +94,7 @@ export function* locateFirstViolation(
 
 /** An engine's bounds on where the history stops being linearizable. */
 type ViolationRankBounds = Pick<NotLinearizable, 'byRank' | 'orderBefore' | 'provenRank'> &
-  Partial<Pick<NotLinearizable, 'conflict'>>;
+  Partial<Pick<NotLinearizable, 'conflict' | 'orderTable'>>;
 
 /** A legal order, as rows of a table that may hold only a prefix of the history. */
 interface PrefixLinearization {

@@ -14,6 +14,20 @@ test('the example models obey all model laws', () => {
   expect(checkModel(rateLimiter, [{ f: 'allow' }])).toEqual([]);
 });
 
+test('a counter that only rises obeys the laws', () => {
+  const counter: OwnModel<number>['counter'] = {
+    of: (balance) => balance,
+    seenBy: ({ f, output }) => (f === 'balance' ? Number(output) : undefined),
+  };
+  const savings = { ...bankAccount, functions: ['deposit', 'balance'], counter };
+  expect(
+    checkModel(
+      savings,
+      ACCOUNT_CALLS.filter(({ f }) => f !== 'withdraw'),
+    ),
+  ).toEqual([]);
+});
+
 /** An account with an object as its state, which allows more kinds of mistakes. */
 const wallet: OwnModel<{ readonly cents: number }> = {
   name: 'wallet',
@@ -48,6 +62,17 @@ const BROKEN_MODELS: readonly (readonly [ModelLaw, string, Partial<typeof wallet
   ['equal', 'is not equal to itself', { equal: (a, b) => a !== b && equal(a, b), hash: () => 0 }],
   ['equal', 'not symmetric', { equal: (a, b) => a.cents <= b.cents, hash: () => 0 }],
   ['read-only', 'isReadOnly', { isReadOnly: () => true }],
+  [
+    'counter',
+    'lowers the counter from',
+    { counter: { of: ({ cents }) => cents, seenBy: () => undefined } },
+  ],
+  [
+    'counter',
+    'but seenBy returns 1 for the response',
+    { counter: { of: () => 0, seenBy: () => 1 } },
+  ],
+  ['counter', 'expected a finite number', { counter: { of: () => Number.NaN, seenBy: () => 0 } }],
   ['commutes', 'do not commute', { commutes: () => true }],
   ['commutes', 'not symmetric', { commutes: (a, b) => a.f === 'deposit' && b.f === 'balance' }],
   ['repeatable', 'and then', { step: ({ cents }) => [{ state: { cents }, output: callCount++ }] }],

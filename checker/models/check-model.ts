@@ -1,5 +1,6 @@
 import type { Json } from '../history/history.ts';
 import { canonicalJson, sameJson } from '../history/json.ts';
+import { findOutcomeBreach, findOwnCounter } from './declared-counter.ts';
 import { validateState, validateStepResult } from './model-runner.ts';
 import type { Call, Outcome, OwnModel } from './own-model-contract.ts';
 import { serializeValue } from './value-text.ts';
@@ -22,6 +23,8 @@ export type ModelLaw =
   | 'read-only'
   /** Two calls declared by `commutes` do not commute. */
   | 'commutes'
+  /** A call lowers the declared `counter`, or `seenBy` differs from the state after the call. */
+  | 'counter'
   /** `functions` and the sample calls name different functions. */
   | 'functions'
   /** `describe` or `keyOf` does not return a string. */
@@ -95,6 +98,7 @@ class ModelLawChecker<State> {
     }
     this.#checkEqualAndHash();
     this.#checkCommutativity();
+    this.#checkCounter();
     return this.#problems;
   }
 
@@ -235,6 +239,30 @@ class ModelLawChecker<State> {
     }
   }
 
+  #checkCounter(): void {
+    const counter = findOwnCounter(this.#model);
+    if (counter === undefined) return;
+    for (const [text, state] of this.#states) {
+      for (const call of this.#calls) {
+        for (const outcome of this.#computeCallOutcomes(state, call) ?? []) {
+          const where = `${formatCall(call)} in state ${text}`;
+          const { output } = outcome;
+          const accepted = typeof output === 'function' ? selectAcceptedSamples(output) : [];
+          // `seenBy` is written for the responses of its service, so it may throw at a sample.
+          for (const samples of [[], ...accepted.map((sample) => [sample])]) {
+            try {
+              const breach = findOutcomeBreach(counter, state, call, outcome, samples);
+              if (breach !== undefined) this.#addProblem('counter', `${where} ${breach}`);
+            } catch (cause) {
+              if (samples.length === 0)
+                this.#addProblem('counter', `counter fails for ${where}: ${String(cause)}`);
+            }
+          }
+        }
+      }
+    }
+  }
+
   /** Serializes all possible results and final states of two calls, independent of their order. */
   #outcomesOfCallPair(state: State, first: Call, second: Call, isSwapped: boolean): string {
     const all = (this.#computeCallOutcomes(state, first) ?? []).flatMap((one) =>
@@ -279,7 +307,11 @@ const SAMPLE_OUTPUTS: readonly Json[] = [null, true, false, 0, 1, 2, -1, '', 'a'
  * predicate is written for the results of its service, so it may throw at a sample.
  */
 function listAcceptedSamples(predicate: Predicate): string {
-  const accepted = SAMPLE_OUTPUTS.filter((sample) => {
+  return `a predicate that accepts ${canonicalJson(selectAcceptedSamples(predicate))}`;
+}
+
+function selectAcceptedSamples(predicate: Predicate): readonly Json[] {
+  return SAMPLE_OUTPUTS.filter((sample) => {
     try {
       const answer: unknown = predicate(sample);
       // The check reports an asynchronous predicate. Its rejection must not end the process first.
@@ -289,7 +321,6 @@ function listAcceptedSamples(predicate: Predicate): string {
       return false;
     }
   });
-  return `a predicate that accepts ${canonicalJson(accepted)}`;
 }
 
 function formatOutputs(outcomes: readonly Outcome<unknown>[]): string {

@@ -108,6 +108,23 @@ export class ModelRunner<State> {
     return next.length === 0 ? REJECTED : next;
   }
 
+  /**
+   * Lists the outcomes of a step that no order of the history may contain, and whether each has the
+   * recorded response. A model may fail at such a step, which then has no outcomes.
+   */
+  tryStep(
+    state: Json,
+    operation: Operation,
+  ): readonly { readonly outcome: Outcome<State>; readonly isMatch: boolean }[] {
+    try {
+      const outcomes = this.#listOutcomes(state, operation);
+      return outcomes.map((outcome) => ({ outcome, isMatch: this.#matches(outcome, operation) }));
+    } catch (error) {
+      if (error instanceof ModelFault) return [];
+      throw error;
+    }
+  }
+
   explainRejection(states: readonly Json[], operation: Operation): string {
     const outcomes = states.flatMap((state) =>
       this.#audit(this.states.decode(state), operation, false),

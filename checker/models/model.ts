@@ -103,6 +103,8 @@ export interface Model {
    * The search uses it to skip equivalent orders.
    */
   commutes?(a: Operation, b: Operation): boolean;
+  /** A number that no step lowers. A wrapper that changes `step` must remove it. */
+  readonly counter?: DeclaredCounter;
   /** Returns the independent part of its key that an operation accesses. */
   keyOf?(operation: Operation): string;
   /** The supported initial states other than `initial`, if any. */
@@ -120,6 +122,32 @@ export interface Model {
   describeState(state: Json): string;
   /** Explains why `step` rejects the operation in this state. */
   explainRejection(state: Json, operation: Operation): string;
+}
+
+/** `OwnModel.counter`, as the engines use it. Its methods throw `ModelFault` if the user's code fails. */
+export interface DeclaredCounter {
+  /**
+   * Returns the counter of a state, or the lowest one of a set of possible states.
+   *
+   * @param operation - the operation that an error names
+   */
+  of(state: Json, operation: Operation): number;
+  /** Returns the counter after an operation, if its response reveals it. */
+  seenBy(operation: Operation): number | undefined;
+  /**
+   * Tests the declaration on every outcome of an operation, whatever its response. Returns how an
+   * outcome breaks it, if one does.
+   */
+  testStep(state: Json, operation: Operation): string | TestedStep;
+}
+
+/** The outcomes of a step that keeps the declaration. */
+export interface TestedStep {
+  readonly states: readonly Json[];
+  /** Whether an outcome has the recorded response. */
+  readonly isAccepted: boolean;
+  /** Whether an outcome states its response as a value, and not as a predicate. */
+  readonly isListed: boolean;
 }
 
 /** Measures a step of a custom model, which may be slow or compute millions of outcomes. */

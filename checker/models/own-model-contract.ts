@@ -62,6 +62,11 @@ export interface OwnModel<State, F extends string = string> {
    * state. The search uses it to skip equivalent orders.
    */
   commutes?(a: Call, b: Call): boolean;
+  /**
+   * A number in the state that no call lowers, such as a revision. It lets the search refute
+   * histories with many timeouts. If a check finds the declaration wrong, it ignores it and says so.
+   */
+  readonly counter?: OwnCounter<State>;
   /** Set this if `step` needs `Call.process`, as a lock with an owner does. */
   readonly seesProcess?: boolean;
   /**
@@ -69,6 +74,13 @@ export interface OwnModel<State, F extends string = string> {
    * or none to reject it. Without a response, it must still return all outcomes.
    */
   readonly seesOutput?: boolean;
+}
+
+/** Where a number that never falls appears in a state and in a response. */
+export interface OwnCounter<State> {
+  of(state: State): number;
+  /** Returns the number in the state after a call, or undefined if the response does not reveal it. */
+  seenBy(call: Call & { readonly output: Json; readonly applied: boolean }): number | undefined;
 }
 
 export const MUTATION_MESSAGE = 'step mutates its state: return a changed copy instead';

@@ -1,5 +1,6 @@
 import type { Json } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
+import { findOwnCounter, toDeclaredCounter } from './declared-counter.ts';
 import { describeCall } from './describe.ts';
 import type { Model } from './model.ts';
 import { ModelRunner, validateState } from './model-runner.ts';
@@ -27,6 +28,7 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_W
       ? formatTruncatedValue(states.toDisplayValue(state))
       : own.describe(states.decode(state));
   const initial = states.encode(own.initial);
+  const counter = findOwnCounter(own);
   return {
     name: own.name,
     ...(own.about === undefined ? {} : { about: own.about }),
@@ -54,6 +56,7 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_W
       commutes: (a, b) =>
         runner.guard(a, 'commutes', (call) => own.commutes?.(call, runner.toCall(b)) === true),
     }),
+    ...(counter !== undefined && { counter: toDeclaredCounter(counter, runner) }),
     ...(own.keyOf !== undefined && {
       keyOf(operation) {
         const key: unknown = runner.guard(operation, 'keyOf', (call) => own.keyOf?.(call));

@@ -12,11 +12,17 @@ import {
   MODELS,
   type Operation,
   type Outcome,
+  type KeyVerdict,
   type OwnModel,
   partition,
   Table,
 } from '../../checker/index.ts';
-import { createObjectNamer, startDefaultBudget, toStrictModel } from '../../checker/internal.ts';
+import {
+  checkEachKey,
+  createObjectNamer,
+  startDefaultBudget,
+  toStrictModel,
+} from '../../checker/internal.ts';
 import {
   buildInvalidKeyReport,
   oneEventPerLine,
@@ -83,10 +89,13 @@ export async function assertLinearizable<State>(
   );
   const linesForTimes = Int32Array.from({ length: lastEvent + 1 }, (_, i) => oneEventPerLine(i));
   let undecided: string | undefined;
-  for (const part of partition(operations).values()) {
-    const table = new Table({ ...columnsOf(part), linesForTimes, lineNoun: POSITION_NOUN }, part);
-    const verdict = checkKey(table, model, budget);
-    if (verdict.valid === 'unknown') undecided ??= verdict.reason;
+  const parts = Array.from(partition(operations).values(), (part) => ({
+    part,
+    table: new Table({ ...columnsOf(part), linesForTimes, lineNoun: POSITION_NOUN }, part),
+  }));
+  const checked = checkEachKey(parts, model, ({ table }, its) => checkKey(table, its, budget));
+  for (const [{ part, table }, verdict] of checked) {
+    if (verdict.valid === 'unknown') undecided ??= describeUndecided(verdict, model, calls);
     if (verdict.valid !== false) continue;
     const context = { model, lineOf: oneEventPerLine };
     const failure = buildInvalidKeyReport(verdict, table, context, []);
@@ -104,11 +113,7 @@ export async function assertLinearizable<State>(
     const page = options.page && savePage(options.page, renderViolationPage(violation));
     throw new Error(`${describeViolation(violation)}${page ? `\n\npage: ${page}` : ''}`);
   }
-  if (undecided !== undefined) {
-    throw new Error(
-      `the check is undecided, because it ran out of ${undecided}; record fewer concurrent operations on each key, or raise the budget`,
-    );
-  }
+  if (undecided !== undefined) throw new Error(undecided);
   const gaps = findCoverageGaps(calls, operations, model);
   if (gaps.length === 0) return;
   const reasons = gaps.map(({ message }) => message).join('\n');
@@ -119,6 +124,26 @@ export async function assertLinearizable<State>(
     type: 'GongWarning',
     detail: 'Pass { strict: true } to assertLinearizable to make this a failure.',
   });
+}
+
+function describeUndecided(
+  { reason, progress: { stoppedAt }, counter }: Extract<KeyVerdict, { valid: 'unknown' }>,
+  model: Model,
+  calls: ReturnType<typeof readCalls>,
+): string {
+  const lines = [
+    `the check is undecided, because it ran out of ${reason}; record fewer concurrent operations on each key, or raise the budget`,
+  ];
+  if (stoppedAt !== undefined) {
+    const { operation, rejection } = stoppedAt;
+    const site = formatCallSite(calls.find(({ invoke }) => invoke === operation.id)?.site ?? {});
+    const place = `${POSITION_NOUN} ${oneEventPerLine(operation.id)}${site ? ` (${site})` : ''}`;
+    lines.push(`no order that was tried got past ${place}: ${model.describe(operation)}`);
+    if (rejection !== undefined) lines.push(`after the longest legal order: ${rejection}`);
+  }
+  if (counter?.type === 'wrong')
+    lines.push(`the model's counter is declared wrongly: ${counter.problem}`);
+  return lines.join('\n');
 }
 
 /** Returns the last calls that overlap the time of a counterexample, and are not part of it. */

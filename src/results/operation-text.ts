@@ -1,6 +1,6 @@
 import { processName, type InstantForm } from '../../checker/linearizability.ts';
 import { formatTimeSinceStart } from '../lib/duration.ts';
-import type { ReportedOperation } from './verdict.ts';
+import type { ReportedOperation, ReportedStop } from './verdict.ts';
 
 /** Formats an operation's process as `process 4`, or by its name in the file. */
 export function formatProcess({ process, processName: name }: ReportedOperation): string {
@@ -29,6 +29,16 @@ function formatTimeSpan(operation: ReportedOperation, form?: InstantForm): strin
   const until =
     returnTime === null ? 'never completed' : `to ${formatTimeSinceStart(returnTime, form)}`;
   return `${formatTimeSinceStart(invokeTime, form)} ${until}, ${line}`;
+}
+
+/** Names the operation at which an undecided check stopped, and then the model's reason, if any. */
+export function describeStop(stop: ReportedStop | undefined): readonly string[] {
+  if (stop === undefined) return [];
+  const { operation, rejection } = stop;
+  return [
+    `no order that was tried got past line ${operation.line}: ${operation.description}, ${formatProcess(operation)}`,
+    ...(rejection === null ? [] : [`after the longest legal order: ${rejection}`]),
+  ];
 }
 
 /** Returns the call and its result without the key. Diagnoses and older results store no label. */

@@ -165,9 +165,9 @@ export interface NonLinearizableKeyReport {
 /**
  * Why a key is undecided. `witness`: the verifier rejected the linearization that was found.
  * `clocks`: the key is linearizable only if the allowed clock error occurred. `final-reads`: see
- * `EventualResult.undecided`.
+ * `EventualResult.undecided`. `counter`: its refutation relied on a declaration that proved wrong.
  */
-export type UndecidedReason = UnknownReason | 'witness' | 'clocks' | 'final-reads';
+export type UndecidedReason = UnknownReason | 'witness' | 'clocks' | 'final-reads' | 'counter';
 
 /** The verdict on a history, and the content of `verdict.json`. */
 export interface JudgeVerdict {
@@ -228,7 +228,16 @@ export interface JudgeVerdict {
     readonly completionsProven: number;
     /** The total number of completions. */
     readonly completions: number;
+    /** Absent if no search has begun. */
+    readonly stoppedAt?: ReportedStop;
   }[];
+  /** Present if the model's declared counter decided a key, or was found to be wrong. */
+  readonly counter?: {
+    /** The number of invalid keys whose proof relies on the declaration. */
+    readonly keysRelying: number;
+    /** A step that breaks the declaration. No verdict then relies on it. */
+    readonly problem: string | null;
+  };
   /** The wall-clock time for checking all keys. */
   readonly elapsedNs: number;
   /** The time spent reading the history beforehand; 0 for live checking. */
@@ -240,6 +249,14 @@ export interface JudgeVerdict {
   readonly decideNs: number;
   readonly evidenceNs: number;
   readonly verifyNs: number;
+}
+
+/** Where the search of an undecided key stopped. */
+export interface ReportedStop {
+  /** The operation that completes next, which no order got past. */
+  readonly operation: ReportedOperation;
+  /** Why the model rejects it after the longest order; null if it does not, or time ran out. */
+  readonly rejection: string | null;
 }
 
 /**

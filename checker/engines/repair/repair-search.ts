@@ -1,4 +1,5 @@
 import { NEVER, type Table } from '../../history/table.ts';
+import type { FurthestOrder } from '../decision.ts';
 import type { MeteredModel } from '../metered-model.ts';
 import { NONE } from '../numbering.ts';
 import type { Attempt } from './attempt.ts';
@@ -48,6 +49,15 @@ export class RepairSearch {
   get bytes(): number {
     const attempts = this.#attempt === undefined ? 0 : this.#tactics.countBytes(this.#attempt);
     return this.#tree.bytes + 8 * this.#settled.length + this.#pathBytes + attempts;
+  }
+
+  /** The order that ends at `provenRank`. Its rows are valid until the search continues. */
+  get furthestOrder(): FurthestOrder {
+    const rows = (): Int32Array => {
+      const rest = this.#path.flatMap(({ row, reads }) => (row === NONE ? reads : [row, ...reads]));
+      return Int32Array.from(this.#settled.concat(rest));
+    };
+    return { rows, state: this.#path.at(-1)?.state };
   }
 
   /** Does about this much work. Returns the rows of a witness, or undefined if unfinished. */

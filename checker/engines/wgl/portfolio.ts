@@ -1,12 +1,13 @@
 import type { Table } from '../../history/table.ts';
 import type { Model } from '../../models/model.ts';
-import type { Decision, EngineBudget } from '../decision.ts';
+import type { Decision, EngineBudget, FurthestOrder } from '../decision.ts';
 import { BudgetExceededError, MeteredModel } from '../metered-model.ts';
 import { RepairSearch } from '../repair/repair-search.ts';
 import { within, type Slice } from '../run.ts';
 import { SMALL_HISTORY_OPS_MAX } from '../small-search.ts';
+import { CounterCeilings, type CounterReader } from './ceilings.ts';
 import { compileGenericModel, type SearchProblem } from './problem.ts';
-import { provenPrefixEnd, searchResultToDecision } from './search-result.ts';
+import { furthestOrderOf, provenPrefixEnd, searchResultToDecision } from './search-result.ts';
 import { unknownDecision } from './slots.ts';
 import { WglSearch } from './wgl.ts';
 
@@ -42,6 +43,7 @@ export class SearchPortfolio {
   readonly #repairMeter: MeteredModel;
   readonly #exhaustiveMeter: MeteredModel;
   readonly #creditMax: number;
+  readonly #counter: CounterReader | undefined;
   /** Undefined once it has given up. */
   #repair: RepairSearch | undefined;
   #exhaustive: { readonly problem: SearchProblem; readonly search: WglSearch } | undefined;
@@ -49,8 +51,12 @@ export class SearchPortfolio {
   /** The work that the repair search may do before the exhaustive search has its next turn. */
   #credit: number;
   #provenRank = 0;
+  #furthest: FurthestOrder = { rows: () => new Int32Array(0) };
+  #visitedConfigurations = 0;
 
-  constructor(table: Table, model: Model, budget: EngineBudget) {
+  /** @param counter - prunes the exhaustive search, whose refutation then relies on it */
+  constructor(table: Table, model: Model, budget: EngineBudget, counter?: CounterReader) {
+    this.#counter = counter;
     this.#table = table;
     this.#budget = budget;
     this.#repairMeter = new MeteredModel(model, budget);
@@ -65,6 +71,21 @@ export class SearchPortfolio {
     this.#repair = new RepairSearch(table, this.#repairMeter, bytesMax);
   }
 
+  /** The operations that completed before this rank have a legal order. */
+  get provenRank(): number {
+    return this.#provenRank;
+  }
+
+  /** That order. It is valid until the search continues. */
+  get furthestOrder(): FurthestOrder {
+    return this.#furthest;
+  }
+
+  /** The steps of both searches so far. The number does not depend on the machine. */
+  get work(): number {
+    return this.#repairMeter.work + this.#exhaustiveMeter.work + this.#visitedConfigurations;
+  }
+
   *decide(): Generator<Slice, Decision> {
     const budget = this.#budget;
     for (;;) {
@@ -76,13 +97,13 @@ export class SearchPortfolio {
       } catch (error) {
         if (!(error instanceof BudgetExceededError)) throw error;
         this.#recordProgress();
-        if (error.reason === 'time') return unknownDecision('time', this.#provenRank);
+        if (error.reason === 'time') return this.#giveUp('time');
         if (repair === undefined) this.#abandonExhaustive();
-        else this.#repair = undefined;
+        else this.#abandonRepair();
       }
       if (this.#isExhaustiveOutOfMemory && this.#repair === undefined)
-        return unknownDecision('memory', this.#provenRank);
-      if (budget.now() >= budget.deadlineNs) return unknownDecision('time', this.#provenRank);
+        return this.#giveUp('memory');
+      if (budget.now() >= budget.deadlineNs) return this.#giveUp('time');
       yield 'running';
     }
   }
@@ -93,7 +114,7 @@ export class SearchPortfolio {
     if (typeof result === 'object')
       return { type: 'linearizable', order: result, needsReplay: true };
     this.#recordProgress();
-    if (result === 'gave-up') this.#repair = undefined;
+    if (result === 'gave-up') this.#abandonRepair();
     const left = this.#credit - (this.#repairMeter.work - work);
     const earned = CREDIT_PER_EVENT * (repair.provenRank - rank);
     this.#credit = Math.max(left, Math.min(this.#creditMax, left + earned));
@@ -110,7 +131,8 @@ export class SearchPortfolio {
       );
       if (compiled === undefined) throw new BudgetExceededError('time');
       const problem = compiled.result;
-      this.#exhaustive = { problem, search: new WglSearch(problem, { memoryBytesMax }) };
+      const ceilings = this.#counter && new CounterCeilings(problem, this.#counter);
+      this.#exhaustive = { problem, search: new WglSearch(problem, { memoryBytesMax, ceilings }) };
     }
     const { problem, search } = this.#exhaustive;
     const parts = this.#repair === undefined ? 1 : PARTS_PER_SLICE;
@@ -136,11 +158,27 @@ export class SearchPortfolio {
       this.#table.completed < this.#table.size &&
       this.#provenRank > provenPrefixEnd(problem, search);
     this.#credit += work * (isRepairAhead ? REPAIR_SHARE.ahead : REPAIR_SHARE.otherwise);
-    if (search.bytes + (this.#repair?.bytes ?? 0) > memoryBytesMax) this.#repair = undefined;
+    if (search.bytes + (this.#repair?.bytes ?? 0) > memoryBytesMax) this.#abandonRepair();
     return undefined;
   }
 
+  #giveUp(reason: 'time' | 'memory'): Decision {
+    return unknownDecision(reason, this.#provenRank, this.#furthest);
+  }
+
+  /** Copies the furthest order, so that it does not keep an abandoned search in memory. */
+  #detachFurthestOrder(): void {
+    const rows = this.#furthest.rows();
+    this.#furthest = { rows: () => rows, state: this.#furthest.state };
+  }
+
+  #abandonRepair(): void {
+    this.#detachFurthestOrder();
+    this.#repair = undefined;
+  }
+
   #abandonExhaustive(): void {
+    this.#detachFurthestOrder();
     this.#exhaustive = undefined;
     this.#isExhaustiveOutOfMemory = true;
   }
@@ -150,6 +188,11 @@ export class SearchPortfolio {
     const rank =
       exhaustive === undefined ? 0 : provenPrefixEnd(exhaustive.problem, exhaustive.search);
     this.#provenRank = Math.max(this.#provenRank, rank, this.#repair?.provenRank ?? 0);
+    if (this.#repair?.provenRank === this.#provenRank) this.#furthest = this.#repair.furthestOrder;
+    else if (exhaustive !== undefined && rank === this.#provenRank)
+      this.#furthest = furthestOrderOf(exhaustive.problem, exhaustive.search);
+    if (exhaustive !== undefined)
+      this.#visitedConfigurations = exhaustive.search.visitedConfigurationCount;
   }
 }
 

@@ -48,6 +48,7 @@ export interface DiscoveredStateStore {
   readonly bytes: number;
   /** The total size in bytes of the states passed to the model so far. */
   readonly bytesVisited: number;
+  stateOf(number: number): Json;
   /** Discards all states except `live`, and writes their new numbers back into that array. */
   retainOnly(live: Int32Array): void;
   /** @throws ModelFault if a custom model has changed a state in place */
@@ -306,6 +307,7 @@ export function* compileGenericModel(
       get bytesVisited() {
         return bytesVisited;
       },
+      stateOf: (number) => states.getStateById(number),
       requireUnchanged: () => states.requireUnchanged(model),
       retainOnly(live) {
         states.requireUnchanged(model);

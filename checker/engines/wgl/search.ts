@@ -1,7 +1,7 @@
 import { RelaxedSearch } from './relaxed-search.ts';
 import { SearchPortfolio } from './portfolio.ts';
 import { collectRowEffects, compileOverwriteModel } from './problem.ts';
-import { provenPrefixEnd, searchResultToDecision } from './search-result.ts';
+import { furthestOrderOf, provenPrefixEnd, searchResultToDecision } from './search-result.ts';
 import { within, type Slice } from '../run.ts';
 import { unknownDecision } from './slots.ts';
 import { WglSearch } from './wgl.ts';
@@ -45,6 +45,8 @@ export function* decideBySearch(
   const search = new WglSearch(problem, { memoryBytesMax: share });
   const relaxAfterSteps = EXACT_SEARCH_STEPS_BASE + EXACT_SEARCH_STEPS_PER_OPERATION * problem.size;
   let relaxed: RelaxedSearch | undefined;
+  const giveUp = (reason: 'time' | 'memory'): Decision =>
+    unknownDecision(reason, provenPrefixEnd(problem, search), furthestOrderOf(problem, search));
   for (;;) {
     const result =
       search.runSteps(STEPS_PER_BUDGET_CHECK) ?? relaxed?.runSteps(STEPS_PER_BUDGET_CHECK);
@@ -52,9 +54,8 @@ export function* decideBySearch(
     if (isCounting && search.visitedConfigurationCount >= relaxAfterSteps)
       relaxed ??= new RelaxedSearch(problem, share);
     const bytes = search.bytes + (relaxed?.bytes ?? 0);
-    const provenRank = provenPrefixEnd(problem, search);
-    if (bytes > budget.memoryBytesMax) return unknownDecision('memory', provenRank);
-    if (budget.now() >= budget.deadlineNs) return unknownDecision('time', provenRank);
+    if (bytes > budget.memoryBytesMax) return giveUp('memory');
+    if (budget.now() >= budget.deadlineNs) return giveUp('time');
     yield 'running';
   }
 }

@@ -1,6 +1,6 @@
 import type { Table } from '../../history/table.ts';
 import type { Budget, UnknownReason } from '../../verdict.ts';
-import type { Decision, NotLinearizable } from '../decision.ts';
+import type { Decision, FurthestOrder, NotLinearizable } from '../decision.ts';
 import type { Slice } from '../run.ts';
 
 /** The slot of a crashed operation that is omitted because no other operation needs it. */
@@ -97,8 +97,12 @@ export function* decisionAsGenerator(decision: Decision): Generator<Slice, Decis
 }
 
 /** Returns the decision of an engine that gave up, by default without proving any prefix. */
-export function unknownDecision(reason: UnknownReason, provenRank: number = 0): Decision {
-  return { type: 'unknown', reason, provenRank };
+export function unknownDecision(
+  reason: UnknownReason,
+  provenRank: number = 0,
+  furthest?: FurthestOrder,
+): Decision {
+  return { type: 'unknown', reason, provenRank, ...(furthest && { furthest }) };
 }
 
 export function sortUniqueRows(rows: Iterable<number>): number[] {

@@ -1,4 +1,5 @@
 import type { UnknownReason } from '../../verdict.ts';
+import type { CounterCeilings } from './ceilings.ts';
 import { CrashedOperationCounter } from './crashed.ts';
 import { ConfigurationCache } from './memo.ts';
 import { STATE_BYTES_ALWAYS_ALLOWED } from '../metered-model.ts';
@@ -24,6 +25,8 @@ export interface SearchOptions {
   readonly pools?: Int32Array;
   /** The memory limit in bytes, enforced as far as cache eviction allows. Default 512 MiB. */
   readonly memoryBytesMax?: number;
+  /** Skips the configurations that a declared counter rules out. */
+  readonly ceilings?: CounterCeilings | undefined;
 }
 
 /**
@@ -92,6 +95,7 @@ export class WglSearch {
   readonly #values: StateEffects | undefined;
   /** Whether blind writes may return without being placed, see *Unobserved return* above. */
   readonly #mayOmitWrites: boolean;
+  readonly #ceilings: CounterCeilings | undefined;
   readonly #memo: ConfigurationCache;
   readonly #memoryBytesMax: number;
   #spaceBytesMax: number;
@@ -165,6 +169,7 @@ export class WglSearch {
     const { completed, size, values } = problem;
     this.#problem = problem;
     this.#values = values;
+    this.#ceilings = options.ceilings;
     const { isLookingAhead = true } = options;
     this.#mayOmitWrites = isLookingAhead && values !== undefined;
     this.#memoryBytesMax = options.memoryBytesMax ?? 2 ** 29;
@@ -321,6 +326,7 @@ export class WglSearch {
         runs.length === 0 ? { type: 'linearizable', order } : { type: 'overused', runs };
       return;
     }
+    if (this.#ceilings?.isExceeded(state, blocked, this.#open, this.#occupant) === true) return;
     this.#computeCacheKey();
     const isNew = this.#memo.addUnlessDominated(this.#position, this.#canonicalState(state));
     this.#work += this.#memo.takeComparedWordCount();

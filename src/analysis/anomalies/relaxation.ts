@@ -1,6 +1,6 @@
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { decideKey, type Model, type Operation } from '../../../checker/linearizability.ts';
-import { asArrayOrEmpty } from '../../../checker/internal.ts';
+import { asArrayOrEmpty, withoutCounter } from '../../../checker/internal.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { YIELD_INTERVAL_NS } from '../judge/analysis-budget.ts';
 import { PrefixMaximumIndex } from './running-maximum.ts';
@@ -82,7 +82,8 @@ export async function findWitness(
   const { now, leftNs, memoryBytesMax, signal } = limits;
   if (leftNs <= 0) return undefined;
   const budget = { now, memoryBytesMax, deadlineNs: now() + Math.min(leftNs, searchNs) };
-  const search = decideKey(operations, model, budget);
+  // SAFETY: the callers could not say that their result relies on a declared counter.
+  const search = decideKey(operations, withoutCounter(model), budget);
   let yieldAtNs = now() + YIELD_INTERVAL_NS;
   for (;;) {
     const step = search.next();

@@ -86,9 +86,10 @@ async function suggestEventualModel({
 
 /** Marks the invalid keys as unknown, because clock error could explain their violations. */
 function markUnknownDueToClocks(verdict: JudgeVerdict): JudgeVerdict {
-  const { keys, failures, unknown } = verdict;
+  const { keys, failures, unknown, counter } = verdict;
   return {
     ...verdict,
+    ...(counter && { counter: { ...counter, keysRelying: 0 } }),
     valid: 'unknown',
     keys: { ...keys, invalid: 0, unknown: keys.unknown + keys.invalid },
     failures: [],

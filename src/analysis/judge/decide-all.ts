@@ -316,9 +316,9 @@ class KeyCheckScheduler implements Disposable {
     const before = this.#proved[key];
     this.#proved[key] = mergeKeyResults(before, proved);
     this.#operationsDone += this.#getKeyPartition(key).operations;
-    if (before === undefined) {
+    if ((before?.verdict.valid ?? 'unknown') === 'unknown' && proved.verdict.valid !== 'unknown') {
       this.#keysDecided++;
-      if (proved.verdict.valid === false) this.#keysInvalid++;
+      if (!proved.verdict.valid) this.#keysInvalid++;
     }
     this.#reportProgress();
   }

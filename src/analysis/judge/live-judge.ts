@@ -311,6 +311,8 @@ export class LiveJudge {
   #recordViolation(proved: VerifiedKeyVerdict, history: KeyHistory, part: KeyPartition): void {
     const { verdict } = proved;
     assert(verdict.valid === false, 'the key has no violation to record');
+    // A later step may still show that the declared counter is wrong.
+    if (verdict.counter?.type === 'relied-on') return;
     history.known = { proved, part };
     if (this.#isViolationReported) return;
     this.#isViolationReported = true;

@@ -7,7 +7,7 @@ import {
   type ModelWatch,
   type OwnModel,
 } from '../../../checker/index.ts';
-import { toStrictModel } from '../../../checker/internal.ts';
+import { isOwnCounter, toStrictModel } from '../../../checker/internal.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
@@ -136,7 +136,9 @@ function validateModelExport(exported: unknown): string | undefined {
     if (value !== undefined && typeof value !== type)
       return `the member "${member}" must be a ${type}`;
   }
-  const known = [...REQUIRED_MODEL_MEMBERS, ...Object.keys(OPTIONAL_MODEL_MEMBERS)];
+  if (members['counter'] !== undefined && !isOwnCounter(members['counter']))
+    return 'the member "counter" must have the functions "of" and "seenBy"';
+  const known = [...REQUIRED_MODEL_MEMBERS, ...Object.keys(OPTIONAL_MODEL_MEMBERS), 'counter'];
   const unknown = Object.keys(members).find((member) => !known.includes(member));
   // Reject unknown members, because a misspelled optional member would be silently ignored.
   return unknown === undefined

@@ -6,10 +6,16 @@ import type { VerifiedKeyVerdict } from './prove.ts';
 import {
   oneEventPerLine,
   buildInvalidKeyReport,
+  toReportedOperation,
   type EventIndexToLine,
   type ModelAndLineMapper,
 } from './verdict.ts';
-import type { FaultWindow, JudgeVerdict, UndecidedReason } from '../../results/verdict.ts';
+import type {
+  FaultWindow,
+  JudgeVerdict,
+  NonLinearizableKeyReport,
+  UndecidedReason,
+} from '../../results/verdict.ts';
 
 export interface HistoryCounts {
   readonly operations: number;
@@ -41,6 +47,10 @@ export class VerdictBuilder {
   readonly #unknown: UndecidedKey[] = [];
   readonly #unproved: string[] = [];
   readonly #engines = new Map<EngineName, number>();
+  /** The violations that rely on a declared counter. Any later key may show that it is wrong. */
+  readonly #relying: { readonly failure: NonLinearizableKeyReport; readonly open: UndecidedKey }[] =
+    [];
+  #counterProblem: string | undefined;
   #valid = 0;
   #verified = 0;
   #decideNs = 0;
@@ -56,7 +66,7 @@ export class VerdictBuilder {
   }
 
   get keysDecided(): number {
-    return this.#valid + this.#failures.keys + this.#unknown.length;
+    return this.#valid + this.#failures.keys + this.#unknown.length + this.#relying.length;
   }
 
   /** @param windows - must contain all faults that began before the key's last completion */
@@ -69,27 +79,33 @@ export class VerdictBuilder {
     this.#decideNs += proved.decideNs;
     this.#evidenceNs += proved.evidenceNs;
     this.#verifyNs += proved.verifyNs;
-    const { engine } = verdict;
+    const { engine, counter } = verdict;
+    if (counter?.type === 'wrong') this.#counterProblem ??= counter.problem;
     if (engine !== undefined) this.#engines.set(engine, (this.#engines.get(engine) ?? 0) + 1);
     if (verdict.valid === false) {
-      if (this.#failures.countIfOmitted(verdict)) return;
-      this.#failures.addFailure(
-        buildInvalidKeyReport(
-          verdict,
-          part.table(),
-          this.#reportContext,
-          windows,
-          proved.shownStates,
-        ),
+      const isRelying = counter?.type === 'relied-on';
+      if (!isRelying && this.#failures.countIfOmitted(verdict)) return;
+      const failure = buildInvalidKeyReport(
+        verdict,
+        part.table(),
+        this.#reportContext,
+        windows,
+        proved.shownStates,
       );
+      if (!isRelying) return this.#failures.addFailure(failure);
+      const progress = { completionsProven: 0, completions: part.completions() };
+      this.#relying.push({
+        failure,
+        open: this.#toUndecidedKey(part, { engine, progress }, 'counter'),
+      });
     } else if (verdict.valid === 'unknown') {
-      this.#addUndecidedKey(part, verdict, verdict.reason);
+      this.#unknown.push(this.#toUndecidedKey(part, verdict, verdict.reason));
     } else if (wrong === undefined) {
       this.#valid++;
       if (proved.isVerified) this.#verified++;
     } else {
       const progress = { completionsProven: 0, completions: part.completions() };
-      this.#addUndecidedKey(part, { engine, progress }, 'witness');
+      this.#unknown.push(this.#toUndecidedKey(part, { engine, progress }, 'witness'));
       if (this.#unproved.length < LISTED_BAD_WITNESSES_MAX) {
         const { key = '(none)' } = verdict;
         this.#unproved.push(`the witness of key ${key} does not replay: ${wrong}`);
@@ -97,15 +113,36 @@ export class VerdictBuilder {
     }
   }
 
-  #addUndecidedKey(
+  #toUndecidedKey(
     part: KeyPartition,
     { engine, progress }: { readonly engine: EngineName | undefined; readonly progress: Progress },
     reason: UndecidedReason,
-  ): void {
+  ): UndecidedKey {
     const { key = null, operations, firstId } = part;
-    const { completionsProven, completions } = progress;
+    const { completionsProven, completions, stoppedAt } = progress;
+    const stop = stoppedAt && {
+      stoppedAt: {
+        operation: toReportedOperation(
+          stoppedAt.operation,
+          this.#reportContext,
+          part.table().columns,
+        ),
+        rejection: stoppedAt.rejection ?? null,
+      },
+    };
     const entry = { key, reason, operations, engine: engine ?? null };
-    this.#unknown.push({ entry: { ...entry, completionsProven, completions }, firstId });
+    return { entry: { ...entry, completionsProven, completions, ...stop }, firstId };
+  }
+
+  /** Counts the keys that rely on a declared counter as invalid, or as undecided if it is wrong. */
+  #settleRelyingKeys(): Pick<JudgeVerdict, 'counter'> {
+    const [relying, problem] = [this.#relying.splice(0), this.#counterProblem];
+    for (const { failure, open } of relying) {
+      if (problem === undefined) this.#failures.addFailure(failure);
+      else this.#unknown.push(open);
+    }
+    if (problem !== undefined) return { counter: { keysRelying: 0, problem } };
+    return relying.length === 0 ? {} : { counter: { keysRelying: relying.length, problem: null } };
   }
 
   /**
@@ -114,6 +151,7 @@ export class VerdictBuilder {
    * @throws InvariantError if a witness failed to replay (a bug in Gong) and no key is invalid
    */
   verdict(counts: HistoryCounts, windows: readonly FaultWindow[]): JudgeVerdict {
+    const counterUse = this.#settleRelyingKeys();
     const { failures, stale } = this.#failures.buildSelection(windows);
     const invalid = this.keysInvalid;
     // A witness that does not replay is a bug in Gong, and then no history can be called valid. A
@@ -137,6 +175,7 @@ export class VerdictBuilder {
       failures,
       stale,
       unknown: byFirst.map(({ entry }) => entry),
+      ...counterUse,
       elapsedNs: counts.elapsedNs,
       readNs: Math.round(counts.readNs),
       decideNs: Math.round(this.#decideNs),

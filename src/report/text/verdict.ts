@@ -9,7 +9,7 @@ import type {
 } from '../../../checker/index.ts';
 import { formatDuration, SECOND } from '../../lib/duration.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
-import { describeOperation } from '../../results/operation-text.ts';
+import { describeOperation, describeStop } from '../../results/operation-text.ts';
 import { describeActiveFault } from './faults.ts';
 import {
   type FaultWindow,
@@ -49,7 +49,7 @@ export function explainKeys(
 ): string {
   const { draw, notes = [], elements } = options;
   const lines = [headline, formatCheckSummary(verdict)];
-  lines.push(...notes.map((note) => `  note: ${note}`));
+  lines.push(...[...listCounterNotes(verdict), ...notes].map((note) => `  note: ${note}`));
   if (elements !== undefined) lines.push(...summarizeSetOrQueueElements(elements));
   const { total, worst } = verdict.stale;
   const [first, ...others] = failuresInOrder(verdict);
@@ -74,6 +74,15 @@ export function explainKeys(
   if (verdict.unknown.length > 0) lines.push('', ...explainUndecidedKeys(verdict));
   // Keys and reasons come from the history and may contain line breaks.
   return `${lines.map(escapeToOneLine).join('\n')}\n`;
+}
+
+/** Says what the counter that a custom model declares means for the verdict. */
+export function listCounterNotes({ counter }: JudgeVerdict): readonly string[] {
+  const { keysRelying = 0, problem = null } = counter ?? {};
+  const notes = problem === null ? [] : [`the model's counter is declared wrongly: ${problem}`];
+  if (keysRelying === 0) return notes;
+  const keys = plural(keysRelying, 'key');
+  return [...notes, `the verdict on ${keys} relies on the counter that the model declares`];
 }
 
 function formatCheckSummary(verdict: JudgeVerdict): string {
@@ -212,6 +221,7 @@ const UNDECIDED_REASON_LABELS: Readonly<Record<UndecidedReason, string>> = {
   interrupted: 'interrupted',
   engine: 'the selected engine does not support this history',
   clocks: 'not linearizable if the clocks are exact, but clock error could explain the violation',
+  counter: "only the model's counter refutes it, and that is declared wrongly",
   'final-reads': 'the final reads are incomplete',
   witness:
     'the linearization that the engine found is invalid when replayed, which is a bug in Gong',
@@ -225,13 +235,15 @@ export function explainUndecidedKeys(verdict: JudgeVerdict): readonly string[] {
     const shownKeys = keys.slice(0, UNDECIDED_KEYS_SHOWN_MAX);
     const names = shownKeys.map(({ key }) => key ?? '(no key)').join(', ');
     const more = keys.length > UNDECIDED_KEYS_SHOWN_MAX ? `, … (${keys.length})` : '';
-    const progress = shownKeys.flatMap(({ key, engine, completionsProven, completions }) =>
-      engine === null || ['witness', 'engine', 'clocks'].includes(reason)
-        ? []
-        : [
-            `  ${key ?? '(no key)'}: ${engine} proved the first ${completionsProven} of ` +
-              `${completions} completions linearizable`,
-          ],
+    const progress = shownKeys.flatMap(
+      ({ key, engine, completionsProven, completions, stoppedAt }) =>
+        engine === null || ['witness', 'engine', 'clocks', 'counter'].includes(reason)
+          ? []
+          : [
+              `  ${key ?? '(no key)'}: ${engine} proved the first ${completionsProven} of ` +
+                `${completions} completions linearizable`,
+              ...describeStop(stoppedAt).map((line) => `    ${line}`),
+            ],
     );
     return [`not decided (${UNDECIDED_REASON_LABELS[reason]}): ${names}${more}`, ...progress];
   });

@@ -1,5 +1,6 @@
 import { MODELS } from '../../../checker/linearizability.ts';
 import { plural } from '../../lib/text.ts';
+import { describeStop } from '../../results/operation-text.ts';
 import { findViolatingOperations, type JudgeVerdict } from '../../results/verdict.ts';
 import { passedResult, type SuiteResult } from '../check-result.ts';
 import { findMatchingExpectation } from '../known-failures.ts';
@@ -9,7 +10,7 @@ import { listDiagnosisLines } from '../text/diagnosis.ts';
 import { describeActiveFaults } from '../text/faults.ts';
 import { limitLines, withPriority } from '../text/fit-lines.ts';
 import { formatKeyLabel } from '../text/run-details.ts';
-import { explainKeys, explainUndecidedKeys } from '../text/verdict.ts';
+import { explainKeys, explainUndecidedKeys, listCounterNotes } from '../text/verdict.ts';
 import { findOpenHeadline, NOTHING_PROVED, type VerdictView } from './view.ts';
 import { readExcuseDecision } from '../../results/excuses.ts';
 
@@ -50,7 +51,13 @@ export function viewKeys(verdict: JudgeVerdict): VerdictView {
     explain: (options) => explainKeys(verdict, headline, options),
     summarize: (checked) => [
       ...checked,
-      ...withPriority(valid === false ? 6 : 1, limitLines(explainUndecidedKeys(verdict), 2)),
+      ...withPriority(valid === false ? 6 : 1, [
+        ...listCounterNotes(verdict),
+        ...limitLines(
+          explainUndecidedKeys(verdict),
+          2 + describeStop(verdict.unknown[0]?.stoppedAt).length,
+        ),
+      ]),
     ],
     formatMarkdown: (countsStaleReads) => ({
       head: [
@@ -99,13 +106,18 @@ function listUndecidedKeys({ unknown, keys }: JudgeVerdict): readonly SuiteResul
   const message = `${plural(keys.unknown, 'key was', 'keys were')} not decided (${reasons}): a larger --budget may decide them`;
   const why = 'the checker reached no verdict within its budget';
   const common = { status: 'undecided', type: 'unknown', reason: why } as const;
-  const results = unknown.slice(0, PROBLEM_KEYS_MAX).map(({ key, reason, operations }, i) => ({
-    ...common,
-    name: formatKeyLabel(key),
-    sentence: `not decided (${reason}), ${operations} operations`,
-    line: `${formatKeyLabel(key)} was not decided (${reason})`,
-    ...(i === 0 && { title: 'Unknown', message }),
-  }));
+  const results = unknown
+    .slice(0, PROBLEM_KEYS_MAX)
+    .map(({ key, reason, operations, stoppedAt }, i) => ({
+      ...common,
+      name: formatKeyLabel(key),
+      sentence: [
+        `not decided (${reason}), ${operations} operations`,
+        ...describeStop(stoppedAt),
+      ].join('; '),
+      line: `${formatKeyLabel(key)} was not decided (${reason})`,
+      ...(i === 0 && { title: 'Unknown', message }),
+    }));
   const more = keys.unknown - results.length;
   if (more <= 0) return results;
   const sentence = `${plural(more, 'more key was', 'more keys were')} not decided`;

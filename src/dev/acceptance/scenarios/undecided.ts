@@ -68,6 +68,7 @@ export const undecided: Scenario = {
     must(typeof known.engine === 'string', 'the engine is named');
     must(known.completions === 2, `${known.completions} completions`);
     must(known.completionsProven === 1, `${known.completionsProven} completions proven`);
+    must(known.stoppedAt?.operation.f === 'read', 'the operation that stopped the search is named');
     log(`unknown after ${hard.seconds.toFixed(1)} s: ${JSON.stringify(known)}`);
 
     const text = await check('hard.jsonl', buildSubsetSumHistory('a'), []);

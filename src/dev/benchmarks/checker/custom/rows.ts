@@ -56,6 +56,7 @@ function buildModelRows(subjects: readonly Subject[], seed: number): readonly Cp
     }),
   });
   const wrongRevision = check('revisions', { ops: 1000, timeouts: 0.05, wrong: 0.9 }, '2s');
+  const fallenCounter = check('revisions-counted', { ops: 3000, timeouts: 0.02, wrong: 0.9 });
   return [
     limitTimeouts('append', 10_000, 0.03),
     ...['revisions', 'ledger', 'register'].map((name) => limitTimeouts(name, 3000, 0.02)),
@@ -89,6 +90,11 @@ function buildModelRows(subjects: readonly Subject[], seed: number): readonly Cp
       name: 'violation among timeouts',
       checks: [{ ...wrongRevision, exits: [1, UNKNOWN_EXIT] }],
       judge: (own) => ({ text: formatUsage(own) }),
+    },
+    {
+      name: 'declared counter',
+      checks: [{ ...fallenCounter, exits: [1] }],
+      judge: (own) => ({ text: `${formatUsage(own)}, at most 2 s`, isMet: own.seconds <= 2 }),
     },
     {
       name: 'cores',

@@ -55,9 +55,18 @@ test.each(['revisions', 'pool'])(
     const [key] = checkHistory(operations, model, budget).keys;
     expect(key).toMatchObject({ valid: 'unknown', reason: 'time' });
     expect(key?.valid === 'unknown' && key.progress.completionsProven).toBeGreaterThan(800);
-    expect(budget.now()).toBeLessThanOrEqual(budget.deadlineNs + 16);
+    // The model's reason may need one replay of the longest order.
+    expect(budget.now()).toBeLessThanOrEqual(budget.deadlineNs + 16 + operations.length);
   },
 );
+
+test('a declared counter refutes a revision that falls after 50 timeouts', async () => {
+  const options = { ops: 3000, timeouts: 0.02, wrong: 0.9 };
+  const { operations, model, budget } = await prepare('revisions-counted', options, 500_000);
+  expect(checkHistory(operations, model, budget).keys).toMatchObject([
+    { valid: false, counter: { type: 'relied-on' } },
+  ]);
+});
 
 test.each([
   // The states of this witness alone take 80 MB.
