@@ -1,4 +1,6 @@
 // Exports for Gong's own commands. They are not part of the package `gong/checker`.
+export { checkEachKey } from './engines/declared-counter/keys.ts';
+export { isOwnCounter, withoutCounter } from './models/declared-counter.ts';
 export { findSmallWitness, SMALL_HISTORY_OPS_MAX } from './engines/small-search.ts';
 export { replayCounterexample, verifyCounterexample } from './evidence/verify-counterexample.ts';
 export { groupBy } from './iterables.ts';

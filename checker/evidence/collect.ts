@@ -3,6 +3,7 @@ import type { Slice } from '../engines/run.ts';
 import type { Model } from '../models/model.ts';
 import type { Table } from '../history/table.ts';
 import type { Budget, Counterexample, Stuck, WriteShortage, StaleRead } from '../verdict.ts';
+import { explainCounterFall } from './counter-fall.ts';
 import { findCounterexample } from './counterexample.ts';
 import { collectEvidenceBySweep, replaceUnreadable } from './middle/evidence.ts';
 import { SMALL_COUNTEREXAMPLE_OPS_MAX } from './minimization.ts';
@@ -48,6 +49,10 @@ export function* collectEvidence(
   const { tail, ...stuck } =
     swept?.stuck ?? (yield* locateFirstViolation(table, model, budget, bounds));
   const explained = explainViolation(table, model, budget, stuck, tail);
+  if (refuted.fall !== undefined) {
+    const fall = explainCounterFall(table, refuted.fall, stuck.operation);
+    return { stuck, staleReads, ...explained, ...fall };
+  }
   // The prefix that ends with this completion has no legal order, so later events are irrelevant.
   const byRank = completionRank(table, stuck.operation.id) ?? table.events.length - 1;
   const effort = WorkBudget.forCounterexample(budget, table.size);

@@ -49,13 +49,13 @@ export function* locateFirstViolation(
   table: Table,
   model: Model,
   budget: Budget,
-  { byRank: provedBy, conflict, orderBefore, provenRank = 0 }: ViolationRankBounds,
+  { byRank: provedBy, conflict, orderBefore, orderTable, provenRank = 0 }: ViolationRankBounds,
 ): Generator<Slice, LocatedViolation> {
   const effort = WorkBudget.forBisection(budget, table.size);
   const context = { table, model, effort };
   if (provedBy !== undefined && orderBefore !== undefined) {
     const states = yield* sampleFinalStates(table, provedBy + 1, model, budget);
-    const order = { table, rows: orderBefore() };
+    const order = { table: orderTable ?? table, rows: orderBefore() };
     return yield* describeStuckOperation(context, provedBy, order, states);
   }
   const completions = completionRanks(table);
@@ -103,7 +103,7 @@ export function* locateFirstViolation(
 
 /** An engine's bounds on where the history stops being linearizable. */
 type ViolationRankBounds = Pick<NotLinearizable, 'byRank' | 'orderBefore' | 'provenRank'> &
-  Partial<Pick<NotLinearizable, 'conflict'>>;
+  Partial<Pick<NotLinearizable, 'conflict' | 'orderTable'>>;
 
 function completionRanks(table: Table): Int32Array {
   const ranks = new Int32Array(table.completed);

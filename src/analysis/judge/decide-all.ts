@@ -321,7 +321,8 @@ class KeyCheckScheduler implements Disposable {
     const before = this.#proved[key];
     this.#proved[key] = mergeKeyResults(before, proved);
     this.#operationsDone += this.#getKeyPartition(key).operations;
-    if (before === undefined) this.#keysDecided++;
+    if ((before?.verdict.valid ?? 'unknown') === 'unknown' && proved.verdict.valid !== 'unknown')
+      this.#keysDecided++;
     if (proved.verdict.valid === false) this.#invalidKeys.add(key);
     this.#reportProgress();
   }

@@ -1,6 +1,7 @@
 import { plural } from '../../lib/text.ts';
 import type { Diagnosis } from '../../results/diagnosis.ts';
 import { labelOperation } from '../../results/operation-text.ts';
+import { listStartStates } from '../../results/start-states.ts';
 import type {
   CounterexampleOperation,
   NonLinearizableKeyReport,
