@@ -257,7 +257,8 @@ class KeyCheckScheduler implements Disposable {
       );
       let step = proving.next();
       while (step.done !== true) {
-        if (step.value === 'refuted') {
+        // Another key may still show that a declared counter is wrong.
+        if (step.value === 'refuted' && this.#model.counter === undefined) {
           this.#invalidKeys.add(key);
           this.#reportProgress();
         }
@@ -323,7 +324,8 @@ class KeyCheckScheduler implements Disposable {
     this.#operationsDone += this.#getKeyPartition(key).operations;
     if ((before?.verdict.valid ?? 'unknown') === 'unknown' && proved.verdict.valid !== 'unknown')
       this.#keysDecided++;
-    if (proved.verdict.valid === false) this.#invalidKeys.add(key);
+    if (proved.verdict.valid === false && proved.verdict.counter?.type !== 'relied-on')
+      this.#invalidKeys.add(key);
     this.#reportProgress();
   }
 
