@@ -122,6 +122,13 @@ test('a violation that the plain search proves does not rely on the declaration'
   expect(verdict.counter).toBeUndefined();
 });
 
+test('with few timeouts, the plain search gets the time to decide without the declaration', () => {
+  const [operations, model, budget] = prepare(log, [...PREFIX.slice(-11), STALE_READ]);
+  const verdict = checkKey(operations, model, { ...budget, deadlineNs: Infinity });
+  expect(verdict.valid).toBe(false);
+  expect(verdict.counter).toBeUndefined();
+});
+
 test('a key does not rely on a declaration that a later key shows to be wrong', () => {
   const [stale, model, budget] = prepare(log, [...PREFIX, STALE_READ]);
   const appends = Array.from({ length: 50 }, (): Recorded => ['append', 1, null]);

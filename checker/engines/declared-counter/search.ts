@@ -9,6 +9,8 @@ import { CounterRefuter } from './refuter.ts';
 
 /** The plain search has this much work at an obstacle before the declaration is used. */
 const STALL_WORK = 40_000;
+/** The plain search can usually try all orders of so few timeouts, and gets more work or half the time. */
+const FEW_TIMEOUTS = { countMax: 12, stallWork: 20_000_000 } as const;
 
 /**
  * Decides a history of a model that declares a counter. Without it, a refutation must try every
@@ -29,6 +31,8 @@ export function* decideWithDeclaredCounter(
   const budget = { now, deadlineNs, memoryBytesMax: memoryBytesMax / 2 };
   const plain = new SearchPortfolio(table, audit.model, budget);
   const searching = plain.decide();
+  const halfTimeNs = (now() + deadlineNs) / 2;
+  const manyTimeoutsRank = findOpenInvocation(table, FEW_TIMEOUTS.countMax);
   let stall = { rank: 0, since: 0 };
   let refuter: CounterRefuter | undefined;
   let refuting: ReturnType<CounterRefuter['refute']> | undefined;
@@ -38,8 +42,10 @@ export function* decideWithDeclaredCounter(
       stall = { rank: plain.provenRank, since: plain.work };
       refuter = refuting = undefined;
     }
+    const isPatient = stall.rank < manyTimeoutsRank && now() < halfTimeNs;
+    const stallWork = isPatient ? FEW_TIMEOUTS.stallWork : STALL_WORK;
     // A search that ran out of memory leaves all remaining turns to the refuter.
-    const allowance = result === undefined ? plain.work - stall.since - STALL_WORK : Infinity;
+    const allowance = result === undefined ? plain.work - stall.since - stallWork : Infinity;
     if (audit.problem !== undefined) {
       refuting = undefined;
     } else if (refuter === undefined && allowance >= 0 && stall.rank > 0) {
@@ -62,4 +68,11 @@ export function* decideWithDeclaredCounter(
   }
   const { problem } = audit;
   return problem === undefined ? result : { ...result, counter: { type: 'wrong', problem } };
+}
+
+/** Returns the rank at which an operation without a response begins that has `count` such predecessors. */
+function findOpenInvocation(table: Table, count: number): number {
+  for (let row = 0, seen = 0; row < table.size; row++)
+    if (!table.isCompleted(row) && seen++ === count) return table.invoke[row] as number;
+  return Infinity;
 }
