@@ -263,7 +263,11 @@ class KeyCheckScheduler implements Disposable {
           this.#reportProgress();
         }
         if (now() >= this.#yieldAtNs) await this.#yieldToEventLoop(limits);
-        if (this.#isInterrupted()) return;
+        if (this.#isInterrupted()) {
+          if (!this.#invalidKeys.has(key)) return;
+          // The violation is proven, so only the search for its evidence ends.
+          budget.deadlineNs = Math.min(budget.deadlineNs, now());
+        }
         step = proving.next();
       }
       this.#recordKeyResult(key, step.value);

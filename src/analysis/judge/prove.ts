@@ -59,7 +59,7 @@ export function* checkAndVerifyKey(
     now: budget.now,
     memoryBytesMax: budget.memoryBytesMax,
     get deadlineNs() {
-      return deadlineNs;
+      return Math.min(deadlineNs, budget.deadlineNs);
     },
   };
   const decision = decideKey(table, model, limits, { engine, isReplayedByCaller: isVerified });
