@@ -217,12 +217,14 @@ export interface ExplanationOf<Op> {
   /** The changes of that order since `before`, and then overlapping changes that it lacks. */
   readonly changes: readonly {
     readonly operation: Op;
+    /** The number of unlisted changes of the order since the preceding listed one. */
+    readonly omittedBefore: number;
     /** The state after the change; null if the order does not contain it with its recorded result. */
     readonly after: ShownState | null;
     /** The ids of the other changes that overlap this one, and of the impossible result if it does. */
     readonly overlaps: readonly number[];
   }[];
-  /** The number of further changes since `before`. */
+  /** A lower bound on the number of unlisted changes since `before`. */
   readonly omittedChanges: number;
   /** Why the result does not fit the longest legal order. */
   readonly rejection: string | null;

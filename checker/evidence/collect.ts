@@ -73,7 +73,11 @@ export function* collectEvidence(
     const sentence = explainWriteShortage(writeShortage, model, new Phrases(table.columns));
     return { ...evidence, writeShortage, sentence };
   }
-  return { ...evidence, sentence: sentenceOf(found?.extended, stuck, model, table) };
+  // If the order contains the operation with another result, its last state says nothing about it.
+  const isInOrder = explained.trace?.order.some((one) => one.operation.id === stuck.operation.id);
+  const rejection = isInOrder === true ? explained.explanation?.rejection : stuck.rejection;
+  const accused = { ...stuck, rejection: rejection ?? undefined };
+  return { ...evidence, sentence: sentenceOf(found?.extended, accused, model, table) };
 }
 
 function completionRank(table: Table, id: number): number | undefined {

@@ -54,7 +54,9 @@ function explainRecentHistory(recent: RecentHistory, phrases: Phrases): Explaine
   const show = (state: Json, previous?: Json): ShownState =>
     showState(state, model, phrases, previous);
   const located = findClue(recent, (state) => show(state).text);
-  const from = located?.from ?? findLastChanges(recent);
+  // The state before must not contain an effect of the impossible operation itself.
+  const own = steps[recent.culpritIndex]?.isChange === true ? recent.culpritIndex : Infinity;
+  const from = Math.min(located?.from ?? findLastChanges(recent), own);
   const trace = traceStates(recent, Math.min(from, steps.length - TRACED_OPS_MIN), phrases);
   return {
     explanation: {
@@ -116,9 +118,11 @@ function listChanges(
     operation.id === recent.culprit.id ? [] : operation,
   );
   const all = [...others, recent.culprit];
+  const indexes = listed.map((one) => placed.findIndex(({ step }) => step === one.step));
   return {
-    changes: listed.map(({ operation, step }) => ({
+    changes: listed.map(({ operation, step }, i) => ({
       operation,
+      omittedBefore: Math.max(0, (indexes[i] ?? 0) - Math.max(-1, ...indexes.slice(0, i)) - 1),
       after: step?.operation === operation ? show(step.after, step.before) : null,
       overlaps: all.filter((one) => areOverlapping(one, operation)).map(({ id }) => id),
     })),

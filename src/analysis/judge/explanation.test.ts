@@ -62,7 +62,7 @@ test('an overdraft is explained by the state before, both withdrawals and the po
   expect(text.split('\n\n')[2]?.split('\n')).toEqual([
     '  state before  14',
     '  changes       line 4  withdraw 12 → true  (state 2; overlaps line 3)',
-    '                line 3  withdraw 9 → true   (still pending; overlaps lines 4, 6)',
+    '                line 3  withdraw 9 → true   (not yet applied; overlaps lines 4, 6)',
     '  impossible    line 6  get → -7',
     '  possible      2',
     '  clue          line 3 (withdraw 9 → true) and line 4 (withdraw 12 → true) overlapped; each is legal in state 14, but not after the other',
@@ -94,9 +94,20 @@ test('the possible results of an operation leave it the effect that another one 
   const events = parseEvents(`${submitted}; 1 claim; 2 claim; 2 claim "b"; 1 claim "b"`);
   const verdict = await judge(jobs.model, events);
   expect(verdict.failures[0]?.explanation?.possibleResults).toEqual(['"a"']);
+  expect(verdict.failures[0]?.explanation?.before).toBe('["a","b"]');
+  expect(verdict.failures[0]?.sentence).toContain('returned "b", expected "a"');
   expect(explainVerdict(verdict)).toContain(
     'line 5 (claim → "b") and line 6 (claim → "b") overlapped',
   );
+});
+
+test('unlisted changes are counted where they occur, so that each state follows from its row', async () => {
+  const deposits = [1, 2, 3, 4, 5, 6, 7].map((n) => `0 deposit ${n}; 0 deposit true`).join('; ');
+  const events = parseEvents(
+    `1 deposit 100; 2 deposit 200; 1 deposit true; 2 deposit true; ${deposits}; 0 get; 0 get 128`,
+  );
+  const text = explainVerdict(await judge(WALLET, events));
+  expect(text).toMatch(/state 300.*\n +… 3 other changes\n.*deposit 4 .*state 310/);
 });
 
 test('a large state is shown as its change, and control characters are escaped', async () => {
@@ -147,9 +158,11 @@ describe('a model that fails only in the explanation does not change the verdict
       ...watch,
       runOptional(work) {
         isExplaining = true;
-        const result = watch.runOptional?.(work);
-        isExplaining = false;
-        return result;
+        try {
+          return watch.runOptional?.(work);
+        } finally {
+          isExplaining = false;
+        }
       },
     });
     return Array.from({ length: times }, () =>

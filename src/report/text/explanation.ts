@@ -39,11 +39,12 @@ export function listExplanationRows(
     { role: 'before', label: 'state before', text: before },
     ...listChangeRows(explanation, failure, noun),
   ];
-  if (omittedChanges > 0)
+  const rest = explanation.changes.reduce((sum, one) => sum - one.omittedBefore, omittedChanges);
+  if (rest > 0)
     rows.push({
       role: 'omitted',
       label: '',
-      text: `… and ${plural(omittedChanges, 'more change')}`,
+      text: `… and at least ${plural(rest, 'more change')}`,
     });
   // The rejection of a short value would only repeat one of the possible results.
   const hasDetail =
@@ -115,27 +116,31 @@ function listChangeRows(
       [...changes.map(({ operation }) => operation), couldNotPlace].map((one) => [one.id, one]),
     ).values(),
   ];
-  return changes.map(({ operation, after, overlaps }, i) => {
-    const others = all.filter(({ id }) => overlaps.includes(id));
-    const overlap =
-      others.length > OVERLAPS_LISTED_MAX
-        ? `overlaps ${others.length} of these`
-        : `overlaps ${formatPositions(others, noun)}`;
-    const unplaced =
-      operation.id === couldNotPlace.id ? 'fits here only with another result' : 'still pending';
-    const notes = [
-      after === null ? unplaced : describeNewState(after),
-      ...(others.length === 0 ? [] : [overlap]),
-    ];
-    const text = labelOperation(operation, key);
-    return {
-      role: 'change',
-      label: i === 0 ? 'changes' : '',
-      operation,
-      text,
-      note: notes.join('; '),
-    };
-  });
+  const rows = changes.flatMap(
+    ({ operation, omittedBefore, after, overlaps }): ExplanationRow[] => {
+      const others = all.filter(({ id }) => overlaps.includes(id));
+      const overlap =
+        others.length > OVERLAPS_LISTED_MAX
+          ? `overlaps ${others.length} of these`
+          : `overlaps ${formatPositions(others, noun)}`;
+      const unplaced =
+        operation.id === couldNotPlace.id
+          ? 'fits here only with another result'
+          : 'not yet applied';
+      const notes = [
+        after === null ? unplaced : describeNewState(after),
+        ...(others.length === 0 ? [] : [overlap]),
+      ];
+      const text = labelOperation(operation, key);
+      const row = { role: 'change', label: '', operation, text, note: notes.join('; ') } as const;
+      if (omittedBefore === 0) return [row];
+      return [
+        { role: 'omitted', label: '', text: `… ${plural(omittedBefore, 'other change')}` },
+        row,
+      ];
+    },
+  );
+  return rows.map((row, i) => (i === 0 ? { ...row, label: 'changes' } : row));
 }
 
 function describeNewState({ text, change }: ShownState): string {
