@@ -123,7 +123,7 @@ test('a violation that the plain search proves does not rely on the declaration'
 });
 
 test('with few timeouts, the plain search gets the time to decide without the declaration', () => {
-  const [operations, model, budget] = prepare(log, [...PREFIX.slice(-11), STALE_READ]);
+  const [operations, model, budget] = prepare(log, [...PREFIX.slice(-9), STALE_READ]);
   const verdict = checkKey(operations, model, { ...budget, deadlineNs: Infinity });
   expect(verdict.valid).toBe(false);
   expect(verdict.counter).toBeUndefined();

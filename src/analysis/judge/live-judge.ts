@@ -214,7 +214,7 @@ export class LiveJudge {
       const part = history.toPartition();
       const proved = yield* this.#decideKey(part, this.#limits.prefixNs);
       const { verdict } = proved;
-      if (verdict.valid !== false) continue;
+      if (verdict.valid !== false || verdict.counter?.type === 'relied-on') continue;
       history.known = { proved, part };
       this.#reportPreview({ key: verdict.key ?? null, time: verdict.stuck.operation.returnTime });
     }
