@@ -51,8 +51,10 @@ test.each(['ok', 'info', undefined] as const)(
     const verdict = await storeWithoutOutcomes(run, historyText(writeEnds));
     expect(verdict.failures[0]?.counterexample?.operations[0]?.isWeak).toBe(true);
     expect((await readRunRecord(run.paths.root)).verdict).toEqual(verdict);
-    expect(explainVerdict(verdict)).toContain(
-      writeEnds === 'ok' ? 'line 1 [result not needed for the proof]' : 'line 1 [may take effect',
+    expect(explainVerdict(verdict)).toMatch(
+      writeEnds === 'ok'
+        ? /line 1: .*\[result not needed for the proof/
+        : /line 1: .*\[may take effect/,
     );
   },
 );
