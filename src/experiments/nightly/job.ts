@@ -9,8 +9,6 @@ export interface NightlyRunJob extends RunIntent {
   /** The options of `gong run` or `gong sim`, without the results directory. */
   readonly options: CombinationOptions;
   readonly why: string;
-  /** Called while the run of a search continues. See `RunHooks`. */
-  readonly onViolation?: (text: string) => void;
   /** Present if the job is a hunt. */
   readonly slice?: HuntSlice;
   /** Present if the job replays the finding of an earlier nightly run. */

@@ -23,17 +23,25 @@ import type { JobResult, NightlyRunJob } from './job.ts';
 /** The error code of a failed write, such as on a full disk. Every further run would fail too. */
 export const WRITE_FAILED_ERROR_CODE = 'GONG-E041';
 
-/** Executes a job. The signal interrupts the run, which still reports its result. */
-export type JobRunner = (job: NightlyRunJob, signal: AbortSignal) => Promise<JobResult>;
+/**
+ * Executes a job. The signal interrupts the run, which still reports its result.
+ *
+ * @param onViolation - called while the run of a search continues; see `RunHooks`
+ */
+export type JobRunner = (
+  job: NightlyRunJob,
+  signal: AbortSignal,
+  onViolation?: (text: string) => void,
+) => Promise<JobResult>;
 
 /** Runs each job in a child process. Only searches and unexpected failures keep their directories. */
 export function createChildJobRunner(where: {
   readonly resultsDir: string;
   readonly suite: string;
 }): JobRunner {
-  return async (job, signal) => {
+  return async (job, signal, onViolation) => {
     if (job.slice !== undefined) return runHuntJob(job, job.slice, where, signal);
-    if (job.purpose === 'search') return runJobInDirectory(job, where, signal);
+    if (job.purpose === 'search') return runJobInDirectory(job, where, signal, onViolation);
     const resultsDir = await mkdtemp(path.join(tmpdir(), 'gong-night-'));
     try {
       const result = await runJobInDirectory(job, { ...where, resultsDir }, signal);
@@ -76,6 +84,7 @@ async function runJobInDirectory(
   job: NightlyRunJob,
   { resultsDir, suite }: { readonly resultsDir: string; readonly suite: string },
   signal: AbortSignal,
+  onViolation?: (text: string) => void,
 ): Promise<JobResult> {
   const { cell, seed, purpose } = job;
   if (job.replay !== undefined) return runReplay(job, job.replay, resultsDir, signal);
@@ -88,7 +97,6 @@ async function runJobInDirectory(
   // With known failures, the first violation need not be the planted one. A repeat needs its final
   // reads, which tell a lost write from a stale read.
   if (purpose === 'control' && options.expect === undefined) options.stopOnViolation = true;
-  const onViolation = purpose === 'search' ? job.onViolation : undefined;
   const run = await runInChildProcess('run', { seed, ...options, ...output }, signal, onViolation);
   return toJobResult(run, await readRunLogFields(job, run));
 }

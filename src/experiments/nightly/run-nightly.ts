@@ -140,7 +140,7 @@ export async function startOrResumeNightly(
     async runJob(job, stop) {
       using _wait = control.showWait?.(`running ${job.cell.id}`);
       await saveFindings();
-      return await runJob({ ...job, onViolation: (text) => report(`  ${text}\n`) }, stop);
+      return await runJob(job, stop, (text) => report(`  ${text}\n`));
     },
     signal,
     report,
