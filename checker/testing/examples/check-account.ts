@@ -2,5 +2,4 @@ import { checkModel } from '../../index.ts';
 import { model } from '../../models/examples/bank-account.ts';
 
 const calls = [{ f: 'deposit', input: 5 }, { f: 'withdraw', input: 3 }, { f: 'balance' }];
-// Prints the problems found, if any, such as a hash that disagrees with `equal`.
 console.log(checkModel(model, calls));
