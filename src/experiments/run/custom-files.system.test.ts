@@ -61,7 +61,7 @@ test('a missing result is a mistake of the client', () => {
 
 test('a model that throws in the run exits with 64, and the fixed one can report that run', () => {
   using project = createProject(
-    workloadFile("if (n > 40 && !isMainThread) throw new Error('full')").replace(
+    workloadFile("if (n > 5 && !isMainThread) throw new Error('full')").replace(
       '\n',
       "import { isMainThread } from 'node:worker_threads';\n",
     ),
