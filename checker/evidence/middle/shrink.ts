@@ -163,7 +163,7 @@ class Shrinker {
         return { operation: isWeak ? asOpen(recorded) : recorded, recorded, isWeak, isOwn: false };
       });
     const common = { isMinimal: isShownMinimal, operations };
-    if (this.#from.rank === 0) return common;
+    if (this.#from.rank === 0) return { ...common, before: { state: this.#sweep.model.initial } };
     const start = this.#describeStart(effective.filter((row) => !listed.has(row)).length);
     const before = findCertainState(start, operations);
     return { ...common, start, ...(before && { before }) };
