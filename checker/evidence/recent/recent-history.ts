@@ -15,7 +15,7 @@ const STATE_LENGTH_PER_WORK = 256;
 /** Thousands of registers can fail in one run, and their other evidence is fast and specific. */
 const REGISTER_STEP_WORK = 8;
 /** The searches take a few milliseconds, unless the steps of the model are very slow. */
-const SEARCH_NS_MAX = 500e6;
+const SEARCH_TIME = { nsMin: 500e6, budgetShare: 0.01 } as const;
 
 export interface RecentStep extends TailStep {
   /** The operation with its recorded result. `operation` is the same, unless that does not fit. */
@@ -54,7 +54,9 @@ export class RecentHistory {
     this.state = tail.state;
     this.#metered = new MeteredModel(model, budget);
     this.#budget = budget;
-    this.#searchEndNs = budget.now() + SEARCH_NS_MAX;
+    const now = budget.now();
+    const shareNs = SEARCH_TIME.budgetShare * (budget.deadlineNs - now);
+    this.#searchEndNs = now + Math.max(SEARCH_TIME.nsMin, shareNs);
     const shown = model.reportState?.(tail.state) ?? tail.state;
     const base = model.overwrite === undefined ? 1 : REGISTER_STEP_WORK;
     this.#workPerStep = base + JSON.stringify(shown).length / STATE_LENGTH_PER_WORK;
