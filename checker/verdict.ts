@@ -116,7 +116,8 @@ export interface Counterexample {
   /**
    * The initial state, if the counterexample starts in the middle of the history. All
    * linearizations of the earlier operations lead to this state. Every earlier operation that is
-   * not listed in `operations` has taken effect.
+   * not listed in `operations` has taken effect. For a custom model, it is also present if there are
+   * no earlier operations.
    */
   readonly before?: {
     readonly state: Json;

@@ -1,5 +1,5 @@
 import { defined } from '../assert.ts';
-import type { Decision, NotLinearizable } from '../engines/decision.ts';
+import type { LegalOrder, Decision, NotLinearizable } from '../engines/decision.ts';
 import { compileSearchProblem, operationsToRows } from '../engines/wgl/problem.ts';
 import { BudgetExceededError, MeteredModel } from '../engines/metered-model.ts';
 import { GRACE_NS, withGrace, within, type Slice } from '../engines/run.ts';
@@ -15,12 +15,7 @@ import { SHOWN_LINEARIZED_OPS_MAX, type Budget, type Candidate, type Stuck } fro
 import { WorkBudget } from './work-budget.ts';
 import { Phrases } from './phrases.ts';
 import { formatOnlyFailedWriters } from './failed-writes.ts';
-import {
-  replayOrder,
-  replayOrderTail,
-  type OrderTail,
-  type PrefixLinearization,
-} from './recent/order-tail.ts';
+import { replayOrder, replayOrderTail, type OrderTail } from './recent/order-tail.ts';
 import { takeHistoryPrefix } from './prefix.ts';
 import { asOpen } from './weakening.ts';
 import { tightenContainerRefutation } from './container-refutation.ts';
@@ -72,7 +67,7 @@ export function* locateFirstViolation(
   let high = bound === undefined ? completions.length : completions.indexOf(bound) + 1;
   const proven = lowerBound(completions, (rank) => rank < provenRank);
   let low = Math.min(proven, high - 1);
-  let order: PrefixLinearization | undefined;
+  let order: LegalOrder | undefined;
   // An engine's own refutation usually ends at the first violation, so try just before it.
   // Otherwise double the prefix each time, because longer prefixes cost more.
   let middle = provedBy === undefined ? low + 1 : high - 1;
@@ -151,7 +146,7 @@ function* sampleFinalStates(
 export function* describeStuckOperation(
   { table, model, effort }: { table: Table; model: Model; effort: WorkBudget },
   rank: number,
-  found: PrefixLinearization | undefined,
+  found: LegalOrder | undefined,
   finalStates: readonly Json[],
 ): Generator<Slice, LocatedViolation> {
   const row = (table.events[rank] as number) >>> 1;
@@ -205,7 +200,7 @@ function findConcurrentOps(table: Table, row: number, model: Model): readonly Op
 
 function* describeConcurrentOps(
   concurrent: readonly Operation[],
-  order: PrefixLinearization | undefined,
+  order: LegalOrder | undefined,
   reject: (operation: Operation) => string | undefined,
 ): Generator<Slice, readonly Candidate[]> {
   const found: Candidate[] = [];

@@ -5,8 +5,8 @@ import type { ReportedCounterexample } from './verdict.ts';
 const DESCRIPTION_LENGTH_MAX = 200;
 
 /**
- * Describes the alternative states in which a counterexample starts. There are none if it starts in
- * the model's initial state.
+ * Describes the alternative states in which a counterexample starts. There are none if it has
+ * neither `before` nor `start`.
  *
  * @param noun - the word for a position in the history
  */

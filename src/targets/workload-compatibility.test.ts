@@ -56,7 +56,7 @@ test('the error for a target that supports no workload lists the operations that
   );
 });
 
-test('a target file with functions of its own is told to pass a workload file', () => {
+test('the error for a target file with custom functions suggests a workload file', () => {
   const target = { ...targetWithFunctions('deposit', 'balance'), hasCustomClients: true };
   expect(() => choose(target)).toThrow(
     expect.objectContaining({

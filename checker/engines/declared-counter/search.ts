@@ -9,7 +9,10 @@ import { CounterRefuter } from './refuter.ts';
 
 /** The plain search has this much work at an obstacle before the declaration is used. */
 const STALL_WORK = 40_000;
-/** The plain search can usually try all orders of so few timeouts, and gets more work or half the time. */
+/**
+ * The plain search can usually try all orders of so few timeouts. The declaration is then used only
+ * after this much work, or after half of the time.
+ */
 const FEW_TIMEOUTS = { countMax: 12, stallWork: 20_000_000 } as const;
 
 /**
@@ -70,7 +73,7 @@ export function* decideWithDeclaredCounter(
   return problem === undefined ? result : { ...result, counter: { type: 'wrong', problem } };
 }
 
-/** Returns the rank at which an operation without a response begins that has `count` such predecessors. */
+/** Returns the rank from which more than `count` operations have no response. */
 function findOpenInvocation(table: Table, count: number): number {
   for (let row = 0, seen = 0; row < table.size; row++)
     if (!table.isCompleted(row) && seen++ === count) return table.invoke[row] as number;

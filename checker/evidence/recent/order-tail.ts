@@ -1,7 +1,8 @@
+import type { LegalOrder } from '../../engines/decision.ts';
 import type { Slice } from '../../engines/run.ts';
 import type { Json, Operation } from '../../history/history.ts';
 import { sameJson } from '../../history/json.ts';
-import { Cursor, type Table } from '../../history/table.ts';
+import { Cursor } from '../../history/table.ts';
 import { REJECTED, type Model } from '../../models/model.ts';
 import { createReplay } from '../../models/replay.ts';
 import { countReplayedOpsPerYield } from '../verify-witness.ts';
@@ -9,12 +10,6 @@ import { countReplayedOpsPerYield } from '../verify-witness.ts';
 const TAIL_OPS = { min: 4, max: 64 };
 /** The states of a tail take about this many characters of JSON in total. */
 const TAIL_STATES_LENGTH_MAX = 400_000;
-
-/** A legal order, as rows of a table that may hold only a prefix of the history. */
-export interface PrefixLinearization {
-  readonly table: Table;
-  readonly rows: Int32Array;
-}
 
 /** An operation of a legal order. If it was pending at the end of the prefix, it has no result. */
 export interface TailStep {
@@ -35,7 +30,7 @@ export interface OrderTail {
 
 /** Replays a legal order, and keeps the states of its last operations. */
 export function* replayOrderTail(
-  { table, rows }: PrefixLinearization,
+  { table, rows }: LegalOrder,
   model: Model,
 ): Generator<Slice, OrderTail> {
   // Each step copies a collection, which may have grown with every operation.
@@ -61,10 +56,7 @@ function countAffordableOps(stateLength: number): number {
 }
 
 /** Returns the state after a legal order. */
-export function* replayOrder(
-  { table, rows }: PrefixLinearization,
-  model: Model,
-): Generator<Slice, Json> {
+export function* replayOrder({ table, rows }: LegalOrder, model: Model): Generator<Slice, Json> {
   const cursor = new Cursor(table.columns);
   if (model.overwrite !== undefined) {
     // If no effect depends on the state, the last write determines the state.
