@@ -100,7 +100,7 @@ export function buildCustomWorkload(
     finalReadsFor,
     ...(resultFunctions && { resultFunctions }),
     ...(finalRead === undefined && {
-      omission: `${name} has no finalRead, so the final reads, the reserved readers and the audit are omitted`,
+      omission: `${name} has no finalRead, so the final reads, the extra readers and the audit are omitted`,
     }),
     ...(hasMarkers && {
       markerWrite: (key, version) => drawForKey(firstWrite, key, String(version)),

@@ -78,7 +78,7 @@ test('the result names the steps that need finalRead', () => {
   const { exit, notes, audit }: RunJson = JSON.parse(project.run('--audit').stdout);
   expect([exit, notes.join(), audit?.omitted.length]).toEqual([
     0,
-    expect.stringContaining('reserved readers'),
+    expect.stringContaining('extra readers'),
     2,
   ]);
 });
