@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { endpointsCluster } from '../../clusters/endpoints/endpoints-cluster.ts';
 import type { Weakness } from '../../contracts/anomaly.ts';
 import { writeLossyTarget } from '../../dev/testing/lossy-target.ts';
+import { isDependencyPresent } from '../../dev/testing/needs.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { DEFAULT_RUN_FLAGS, type GivenOptions } from '../../lib/options/values.ts';
@@ -95,7 +96,8 @@ test('a schedule keeps its times unless it has a quiet time', async () => {
   await expect(replay({ hasQuietTime: 'yes' })).rejects.toMatchObject({ code: 'GONG-E122' });
 });
 
-test('a loss that the servers of a stack report delays the faults', async () => {
+test('a loss that the servers of a stack report delays the faults', async ({ skip }) => {
+  skip(!(await isDependencyPresent('compose', () => {})), 'needs Docker Compose');
   using project = new ScratchProject();
   const services = { a: { image: 'postgres' } };
   const compose = project.writeJson('compose.json', { services, volumes: {} });
