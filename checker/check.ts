@@ -1,5 +1,5 @@
 import { decideWithBestEngine, ENGINES } from './engines/auto.ts';
-import type { Decision, EngineDecision } from './engines/decision.ts';
+import type { Decision, EngineDecision, FurthestOrder } from './engines/decision.ts';
 import { checkEachKey } from './engines/declared-counter/keys.ts';
 import { decideWithDeclaredCounter } from './engines/declared-counter/search.ts';
 import { countSlices, runToCompletion, withGrace, within, type Step } from './engines/run.ts';
@@ -105,7 +105,11 @@ export function* decideKey(
   history: Table | readonly Operation[],
   model: Model,
   budget: Budget,
-  options: DecideOptions & { readonly isReplayedByCaller?: boolean } = {},
+  options: DecideOptions & {
+    readonly isReplayedByCaller?: boolean;
+    /** Receives the witness, or the longest legal order of an undecided search. */
+    readonly onOrder?: ((order: FurthestOrder) => void) | undefined;
+  } = {},
 ): Generator<Step, KeyVerdict> {
   const table = history instanceof Table ? history : Table.of(history, options.refused);
   const deciding = decide(table, model, budget, options.engine);
@@ -116,9 +120,11 @@ export function* decideKey(
     options.isReplayedByCaller === true ? found : yield* confirmOrder(found, table, model, budget);
   if (decided.type === 'unknown') {
     const progress = yield* describeProgress(table, model, budget, decided);
+    if (decided.furthest !== undefined) options.onOrder?.(decided.furthest);
     return { ...common, valid: 'unknown', engine, reason: decided.reason, progress };
   }
   if (decided.type === 'linearizable') {
+    options.onOrder?.({ rows: () => Int32Array.from(decided.order) });
     return { ...common, valid: true, engine, witness: rowsToIds(table, decided.order) };
   }
   yield 'refuted';

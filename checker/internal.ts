@@ -47,6 +47,7 @@ export { type ConversionError, convertColumns } from './transactions/from-column
 export { copyAsJson } from './history/non-json.ts';
 export { createObjectNamer } from './models/object-names.ts';
 export { requireRepeatableSteps } from './evidence/verify-witness.ts';
+export { traceLegalOrder } from './evidence/recent/order-trace.ts';
 export { toStrictModel } from './models/strict-model.ts';
 export { startDefaultBudget } from './api/default-budget.ts';
 export { failedRowsOfKey } from './history/failed.ts';

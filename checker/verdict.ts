@@ -170,7 +170,7 @@ export interface ShownState {
 export interface StateTrace<Op = Operation> {
   /** The state before the first operation of `order`. */
   readonly start: ShownState;
-  /** At most 64 operations. The state before each is the state after its predecessor. */
+  /** At most 64 operations in a verdict. The state before each is the state after its predecessor. */
   readonly order: readonly {
     readonly operation: Op;
     /** Null if the operation leaves the state as it is. */

@@ -161,6 +161,17 @@ interface TracedOperation extends Pick<
 /** The states for a timeline, stored as `verdict.failures[].trace`. */
 export type ReportedTrace = StateTrace<TracedOperation>;
 
+/** The end of the witness of a valid key, or of the longest legal order of an undecided one. */
+export interface KeyOrder {
+  readonly key: string | null;
+  readonly valid: true | 'unknown';
+  /** The number of operations in the whole order. */
+  readonly length: number;
+  readonly trace: ReportedTrace;
+  /** The operations of `trace`, with their times and nodes. */
+  readonly operations: readonly ReportedOperation[];
+}
+
 export interface NonLinearizableKeyReport {
   readonly key: string | null;
   /** The engine that found the violation. */

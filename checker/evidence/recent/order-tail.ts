@@ -32,7 +32,10 @@ export interface OrderTail {
 export function* replayOrderTail(
   { table, rows }: LegalOrder,
   model: Model,
+  opsMax: number = TAIL_OPS.max,
 ): Generator<Slice, OrderTail> {
+  const countAffordableOps = (stateLength: number): number =>
+    Math.max(TAIL_OPS.min, Math.min(opsMax, Math.floor(TAIL_STATES_LENGTH_MAX / stateLength)));
   // Each step copies a collection, which may have grown with every operation.
   const start = Math.max(0, rows.length - countAffordableOps(model.replay ? rows.length : 0));
   let state = yield* replayOrder({ table, rows: rows.subarray(0, start) }, model);
@@ -48,11 +51,6 @@ export function* replayOrderTail(
   const kept = steps.slice(-countAffordableOps(JSON.stringify(state).length));
   const earlier = rows.subarray(0, rows.length - kept.length);
   return { steps: kept, state, isPlacedEarlier: (id) => earlier.includes(table.rowOf(id) ?? -1) };
-}
-
-function countAffordableOps(stateLength: number): number {
-  const count = Math.floor(TAIL_STATES_LENGTH_MAX / stateLength);
-  return Math.max(TAIL_OPS.min, Math.min(TAIL_OPS.max, count));
 }
 
 /** Returns the state after a legal order. */

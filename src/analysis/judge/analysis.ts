@@ -2,7 +2,7 @@ import type { IsolationResult, QueueElements, SetElements } from '../../../check
 import type { FieldReport } from '../../../checker/internal.ts';
 import type { ReadHistoryOptions, HistoryReadSettings } from '../histories/read.ts';
 import type { HistoryCheckMode, IsolationCheckMode } from '../../results/interpretation.ts';
-import type { JudgeVerdict } from '../../results/verdict.ts';
+import type { JudgeVerdict, KeyOrder } from '../../results/verdict.ts';
 import type { StopReason, AnalysisLimits } from './analysis-budget.ts';
 import type { JudgeProgress } from './decide-all.ts';
 import type { RunCheckSettings } from './interpretation.ts';
@@ -35,6 +35,8 @@ export interface AnalysisRequest extends HistoryFilesAndOptions, KeyCheckOptions
   readonly convergenceWaitNs?: number | undefined;
   /** For register transactions, also compute the verdict of the model `multi-register`. */
   readonly needsModelVerdict?: boolean | undefined;
+  /** Whether the result lists `orders`. */
+  readonly needsOrders?: boolean | undefined;
   /** Called after each key has been checked. */
   readonly onProgress?: ((progress: JudgeProgress) => void) | undefined;
 }
@@ -60,6 +62,7 @@ export interface ModelVerdictResult extends CommonAnalysisFields {
   readonly reading?: HistoryReadSettings | undefined;
   /** For queues and sets, the accounting of which elements were delivered or lost. */
   readonly elements?: QueueElements | SetElements | undefined;
+  readonly orders?: readonly KeyOrder[] | undefined;
 }
 
 export interface IsolationAnalysisResult extends CommonAnalysisFields {

@@ -28,12 +28,13 @@ export async function analyzeOperations(
   ): Promise<ModelVerdictResult> => {
     const limits = { budgetNs: allowance.leftNs, memoryBytesMax, signal, now, readNs, guard };
     const options = { ...limits, engine, isVerified, explainNs, onProgress, reading, isHinting };
-    const { verdict, remarks, elements } = await judgeHistoryWithModel(modelled, {
+    const { verdict, remarks, elements, orders } = await judgeHistoryWithModel(modelled, {
       ...options,
+      needsOrders: request.needsOrders,
       modelFile: request.model,
     });
     const notes = verdict.valid === false && violationNote ? [...remarks, violationNote] : remarks;
-    return { type: 'model', interpretation, reading, verdict, remarks: notes, elements };
+    return { type: 'model', interpretation, reading, verdict, remarks: notes, elements, orders };
   };
   // Hints about the model or initial state are useless for a Gong run, where both are known.
   const exact = await judge(loaded.modelled, request.run === undefined);
@@ -52,6 +53,7 @@ export async function analyzeOperations(
   return {
     ...exact,
     verdict: markUnknownDueToClocks(exact.verdict),
+    orders: [],
     remarks: [...withClockError.remarks, note],
   };
 }

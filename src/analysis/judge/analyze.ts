@@ -114,6 +114,7 @@ async function explainViolationByMapping(
       reading: { writeResults: 'ignore', ...reading, mapping },
       explainNs: 0,
       needsModelVerdict: false,
+      needsOrders: false,
       onProgress: undefined,
     };
     try {

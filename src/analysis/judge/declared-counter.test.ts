@@ -42,7 +42,8 @@ async function judge(own: OwnModel<readonly number[]>, events: readonly object[]
   await writeFile(file, events.map((event) => `${JSON.stringify(event)}\n`).join(''));
   let steps = 0;
   let progress: JudgeProgress | undefined;
-  const { verdict } = await judgeFile(file, {
+  const { verdict, remarks, orders } = await judgeFile(file, {
+    needsOrders: true,
     model: modelOf({ ...own, step: (state, call) => (steps++, own.step(state, call)) }),
     now: () => steps,
     budgetNs: 200_000,
@@ -50,7 +51,7 @@ async function judge(own: OwnModel<readonly number[]>, events: readonly object[]
     isHinting: false,
     onProgress: (latest) => (progress = latest),
   });
-  return { verdict, progress, text: explainVerdict(verdict) };
+  return { verdict, remarks, orders, progress, text: explainVerdict(verdict) };
 }
 
 test('an undecided check names the operation, its line and the reason, and counts no key as decided', async () => {
@@ -60,6 +61,25 @@ test('an undecided check names the operation, its line and the reason, and count
   expect(text).toContain('no order that was tried got past line 33: size → 1, process 0');
   expect(text).toContain(`after the longest legal order: ${rejection}`);
   expect(progress).toMatchObject({ keysDecided: 0, keysTotal: 1 });
+});
+
+test('an undecided check suggests a counter, and has the states of its longest order', async () => {
+  const { remarks, orders } = await judge(log);
+  expect(remarks).toEqual([expect.stringContaining('declare it as `counter`')]);
+  expect(orders).toMatchObject([{ valid: 'unknown', length: 3 }]);
+  const { order, next } = orders?.[0]?.trace ?? {};
+  expect(order?.map(({ after }) => after && JSON.parse(after.text).length)).toEqual([1, 2, null]);
+  expect(next).toMatchObject([{ operation: { line: 33 }, rejection: expect.any(String) }]);
+});
+
+test('of many valid keys, the first 50 have the states of their witnesses', async () => {
+  const events = Array.from({ length: 1200 }, (_, i) =>
+    ['invoke', 'ok'].map((type) => ({ type, process: 0, f: 'append', key: `k${i}`, value: i })),
+  );
+  const { orders } = await judge(log, events.flat());
+  expect(orders?.map(({ key, trace }) => [key, trace.order[0]?.after?.text])).toEqual(
+    Array.from({ length: 50 }, (_, i) => [`k${i}`, `[${i}]`]),
+  );
 });
 
 test('a verdict says that it relies on the declared counter', async () => {

@@ -14,7 +14,7 @@ import {
 } from '../../../checker/linearizability.ts';
 import { type InitialStates, readHistory, type ReadHistoryOptions } from '../histories/read.ts';
 import { isModulePath } from '../../lib/module-path.ts';
-import type { JudgeVerdict } from '../../results/verdict.ts';
+import type { JudgeVerdict, KeyOrder } from '../../results/verdict.ts';
 import {
   type AnalysisLimits,
   DEFAULT_TIME_BUDGET_NS,
@@ -32,6 +32,7 @@ import {
 } from './choose-model.ts';
 import { decideAllKeys, type JudgeProgress, type WorkerOptions } from './decide-all.ts';
 import { findFaultWindows } from './faults.ts';
+import { listKeyOrders, selectTracedKeys } from './key-orders.ts';
 import { countCompletions } from './key-partition.ts';
 import { suggestCheckFlags } from './hints.ts';
 import { listPassNotes } from './pass-notes.ts';
@@ -52,6 +53,8 @@ export interface JudgeOptions
   readonly modelFile?: string | undefined;
   /** Whether to suggest flags that would change the verdict. Default true. */
   readonly isHinting?: boolean | undefined;
+  /** Whether the result lists `orders`. */
+  readonly needsOrders?: boolean | undefined;
   /** Called after each key has been checked. */
   readonly onProgress?: ((progress: JudgeProgress) => void) | undefined;
 }
@@ -62,6 +65,7 @@ export interface VerdictWithNotes {
   readonly remarks: readonly string[];
   /** For queues and sets, the accounting of which elements were delivered or lost. */
   readonly elements?: QueueElements | SetElements;
+  readonly orders?: readonly KeyOrder[];
 }
 
 /**
@@ -136,12 +140,15 @@ async function judgeHistory(
     now,
     deadlineNs: begin + budgetNs,
     memoryBytesMax,
+    tracedKeys: options.needsOrders === true ? selectTracedKeys(initialized.parts) : undefined,
     sharing: { ...threads, history: initialized.grouped },
   });
   const windows = findFaultWindows(history.nemesis);
-  const tally = new VerdictBuilder(model, createLineMapper(history));
+  const lineOf = createLineMapper(history);
+  const tally = new VerdictBuilder(model, lineOf);
+  const results = initialized.chooseResults(proved);
   const failed = new Set<string | undefined>();
-  for (const { part, proved: its } of initialized.chooseResults(proved)) {
+  for (const { part, proved: its } of results) {
     if (its.verdict.valid === false) failed.add(part.key);
     tally.addKeyResult(its, part, windows);
   }
@@ -177,11 +184,23 @@ async function judgeHistory(
   const ofTotal = firstStates === undefined ? describeInferredTotal(columns, model) : undefined;
   const totalNotes = ofTotal === undefined ? [] : [ofTotal];
   const remarks = [...history.remarks, ...initialized.remarks, ...totalNotes, ...hints];
-  remarks.push(...listPassNotes(verdict, columns, model));
+  remarks.push(...listPassNotes(verdict, columns, model), ...suggestCounter(verdict, model));
   // With several candidate initial states, an object's initial elements are unknown.
   const isKnown = initialized.parts.length === initialized.objects;
   const elements = isKnown ? tallyCollectionElements(initialized.grouped, model) : {};
-  return { verdict, remarks, ...elements };
+  const orders = options.needsOrders === true && {
+    orders: listKeyOrders(results, { model, lineOf }),
+  };
+  return { verdict, remarks, ...elements, ...orders };
+}
+
+function suggestCounter({ unknown }: JudgeVerdict, { words, counter }: Model): readonly string[] {
+  const isStuck = unknown.some(({ stoppedAt }) => stoppedAt?.rejection);
+  // A custom model has no `words`.
+  if (!isStuck || words !== undefined || counter !== undefined) return [];
+  return [
+    'if the responses reveal a number that never falls, such as a revision, declare it as `counter` in the model',
+  ];
 }
 
 function tallyCollectionElements(

@@ -83,7 +83,9 @@ export class CheckerThreadPool implements Disposable {
 
   constructor(options: PoolOptions) {
     this.#options = options;
-    const { history, model, modelFile, engine, isVerified, explainNs, onProved, threads } = options;
+    const { history, model, modelFile, onProved, threads } = options;
+    const { engine, isVerified, explainNs, tracedKeys } = options;
+    const ofCheck = { engine, isVerified, explainNs, tracedKeys };
     const busy = new Int32Array(new SharedArrayBuffer(4 * threads)).fill(IDLE_WORKER_MARKER);
     this.#busy = busy;
     this.#watches = Array.from({ length: threads }, createWatchCounters);
@@ -93,7 +95,7 @@ export class CheckerThreadPool implements Disposable {
         new WorkerThreadClient(options.program ?? WORKER_MODULE, {
           name: `judge ${lane}`,
           heapMebibytesMax: options.heapMebibytesMax ?? heap,
-          data: { history, model, modelFile, watch, engine, isVerified, explainNs, busy, lane },
+          data: { history, model, modelFile, watch, ...ofCheck, busy, lane },
           onProgress: ({ key, proved }) => onProved(key, proved),
         }),
     );

@@ -8,10 +8,15 @@ import {
   type EngineName,
   type KeyVerdict,
   type Model,
+  type StateTrace,
   type Step,
   type Table,
 } from '../../../checker/linearizability.ts';
-import { findSmallWitness, requireRepeatableSteps } from '../../../checker/internal.ts';
+import {
+  findSmallWitness,
+  requireRepeatableSteps,
+  traceLegalOrder,
+} from '../../../checker/internal.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { StopReason } from './analysis-budget.ts';
 import type { ShownStates } from './shown-states.ts';
@@ -24,6 +29,8 @@ export interface KeyCheckOptions {
   readonly isVerified?: boolean | undefined;
   /** The time for minimizing a counterexample. Defaults to the remaining budget. */
   readonly explainNs?: number | undefined;
+  /** If present, these keys get an `order` if they are valid, and so do all undecided keys. */
+  readonly tracedKeys?: readonly (string | undefined)[] | undefined;
 }
 
 /** The time for minimizing a counterexample during a run. It suffices for most violations. */
@@ -44,14 +51,25 @@ export interface VerifiedKeyVerdict {
   readonly isCutShort: boolean;
   /** Set by a worker: the states of a custom model have a meaning only in the thread that made them. */
   readonly shownStates?: ShownStates;
+  readonly order?: TracedOrder | undefined;
 }
+
+/** The end of a key's witness, or of its longest legal order, for a timeline. */
+interface TracedOrder {
+  readonly trace: StateTrace;
+  /** The number of operations in the whole order. */
+  readonly length: number;
+}
+
+/** The time for tracing one key. The verdict is already final. */
+const TRACE_NS_MAX = 2 * SECOND;
 
 /** Checks one key and replays its witness, yielding between slices of work. */
 export function* checkAndVerifyKey(
   table: Table,
   model: Model,
   budget: Budget,
-  { engine, isVerified = true, explainNs = Infinity }: KeyCheckOptions,
+  { engine, isVerified = true, explainNs = Infinity, tracedKeys }: KeyCheckOptions,
 ): Generator<Step, VerifiedKeyVerdict> {
   const begin = budget.now();
   let { deadlineNs } = budget;
@@ -62,7 +80,12 @@ export function* checkAndVerifyKey(
       return Math.min(deadlineNs, budget.deadlineNs);
     },
   };
-  const decision = decideKey(table, model, limits, { engine, isReplayedByCaller: isVerified });
+  let listRows: (() => Int32Array) | undefined;
+  const decision = decideKey(table, model, limits, {
+    engine,
+    isReplayedByCaller: isVerified,
+    onOrder: tracedKeys && (({ rows }) => (listRows = rows)),
+  });
   let refuted: number | undefined;
   let step = decision.next();
   while (step.done !== true) {
@@ -88,15 +111,32 @@ export function* checkAndVerifyKey(
       verdict = { valid: 'unknown', reason: 'time', key, operations, engine: decidedBy, progress };
     }
   }
+  const verifyNs = isReplayed ? budget.now() - finishedNs : 0;
+  const isTraced = verdict.valid === 'unknown' || tracedKeys?.includes(table.key) === true;
+  const rows = isTraced && replayed?.result === undefined ? listRows?.() : undefined;
   return {
     verdict,
+    ...(rows && { order: yield* traceOrder(table, model, budget, verdict, rows) }),
     isVerified: replayed !== undefined && replayed.result === undefined,
     wrong: replayed?.result,
     decideNs: decided - begin,
     evidenceNs: finishedNs - decided,
-    verifyNs: isReplayed ? budget.now() - finishedNs : 0,
+    verifyNs,
     isCutShort: finishedNs >= budget.deadlineNs,
   };
+}
+
+function* traceOrder(
+  table: Table,
+  model: Model,
+  { now, memoryBytesMax }: Budget,
+  verdict: KeyVerdict,
+  rows: Int32Array,
+): Generator<Step, TracedOrder | undefined> {
+  const stop = verdict.valid === 'unknown' ? verdict.progress.stoppedAt : undefined;
+  const budget = { now, memoryBytesMax, deadlineNs: now() + TRACE_NS_MAX };
+  const traced = yield* within(budget, traceLegalOrder({ table, rows }, model, stop));
+  return traced?.result && { trace: traced.result, length: rows.length };
 }
 
 /** No caller reads a witness after its replay, and those of many keys are costly to keep. */

@@ -14,7 +14,7 @@ import { exitCodeOf, usageError } from '../../lib/failure-message.ts';
 import { parseBudgetFlag, parseDurationFlag } from '../../plan/flags/flag-values.ts';
 import { installShutdownHandlers } from '../signals.ts';
 import { locateHistory } from '../../experiments/history/locate.ts';
-import { printAnalysis, type PrintFlags } from './print.ts';
+import { printAnalysis, type PrintFlags, wantsExplanation } from './print.ts';
 import { CheckProgressReporter } from './progress.ts';
 import { type HistoryReadFlags, parseReadFlags } from '../../experiments/history/read-flags.ts';
 import { printJson, printError } from '../output.ts';
@@ -64,8 +64,8 @@ export async function runCheckCommand(
       clockError === undefined ? undefined : parseDurationFlag('--clock-error', clockError),
     convergenceWaitNs:
       wait === undefined ? undefined : parseDurationFlag('--convergence-wait', wait),
-    needsModelVerdict:
-      flags.json === true || flags.explain === true || flags.explainDir !== undefined,
+    needsModelVerdict: flags.json === true || wantsExplanation(flags),
+    needsOrders: wantsExplanation(flags),
   };
   const expected =
     flags.expect === undefined

@@ -9,6 +9,7 @@ import {
 } from '../../report/failure/files.ts';
 import { type CheckedHistory, renderCheckPage } from '../../report/html/check-page.ts';
 import { isolationMarkdown } from '../../report/isolation/documents.ts';
+import { viewVerdict } from '../../report/verdicts/index.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { makeDirectory } from '../../results/make-directories.ts';
@@ -17,7 +18,7 @@ import { makeDirectory } from '../../results/make-directories.ts';
  * `gong check --explain`: writes the explanation into `directory` if given, otherwise into the
  * `failure/` of a run directory or into the current directory.
  *
- * @returns the path of the explanation
+ * @returns the path of the explanation; undefined if the verdict has no evidence
  * @throws UserError (`infrastructure`, GONG-E041)
  */
 export async function writeCheckExplanation(
@@ -28,7 +29,9 @@ export async function writeCheckExplanation(
     readonly history?: string;
     readonly directory: string | undefined;
   },
-): Promise<string> {
+): Promise<string | undefined> {
+  if (verdict.valid !== false && viewVerdict(verdict).formatEvidence() === undefined)
+    return undefined;
   const { history = file, directory, signal } = options;
   const paths = runPaths(file);
   const isRun = existsSync(paths.manifest);
@@ -43,7 +46,7 @@ export async function writeCheckExplanation(
 /**
  * Writes the page with the timelines beside the Markdown file of an explanation.
  *
- * @returns the path of the page; undefined if the verdict has no failed keys
+ * @returns the path of the page; undefined if no key has a timeline
  * @throws UserError (`infrastructure`, GONG-E041)
  */
 export async function writeCheckPage(
@@ -51,7 +54,8 @@ export async function writeCheckPage(
   verdict: JudgeVerdict,
   history: CheckedHistory,
 ): Promise<string | undefined> {
-  if (verdict.failures.length === 0) return undefined;
+  if (verdict.failures.length + (history.orders?.length ?? 0) === 0) return undefined;
+  await makeDirectory(path.dirname(markdown));
   const file = markdown.replace(/\.md$/, '.html');
   await writeAtomically(file, await renderCheckPage(verdict, history));
   return file;

@@ -1,4 +1,4 @@
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { AnalysisLimits } from '../../analysis/judge/analysis-budget.ts';
 import type {
   HistoryAnalysisResult,
@@ -92,8 +92,6 @@ async function printVerdict(
     printJson(line);
   } else process.stdout.write(await formatVerdict(file, analysis, assessment));
   if (!wantsExplanation(flags)) return code;
-  const { viewVerdict } = await importViews();
-  if (verdict.valid !== false && viewVerdict(verdict).formatEvidence() === undefined) return code;
   return worstExit([code, await writeExplanation(flags, subject, analysis)]);
 }
 
@@ -133,7 +131,7 @@ async function printIsolationVerdict(
 
 const importViews = () => import('../../report/verdicts/index.ts');
 
-function wantsExplanation({ explain, explainDir }: PrintFlags): boolean {
+export function wantsExplanation({ explain, explainDir }: PrintFlags): boolean {
   return explain === true || explainDir !== undefined;
 }
 
@@ -141,7 +139,7 @@ function wantsExplanation({ explain, explainDir }: PrintFlags): boolean {
 async function writeExplanation(
   flags: PrintFlags,
   { file, path, stem, manifest, limits: { signal } }: CheckedFileContext,
-  byModel: Pick<ModelVerdictResult, 'verdict' | 'reading'> | undefined,
+  byModel: Pick<ModelVerdictResult, 'verdict' | 'reading' | 'orders'> | undefined,
   isolation?: IsolationResult,
 ): Promise<ExitCode> {
   try {
@@ -159,10 +157,11 @@ async function writeExplanation(
         isolation === undefined
           ? markdown
           : await explain.writeIsolationExplanation(isolation, options);
-      if (byModel === undefined || text === undefined) return text;
-      const history = { name: file, plantedBug: manifest?.plantedBug };
-      const page = await explain.writeCheckPage(text, byModel.verdict, history);
-      return page === undefined ? text : `${text} and ${page}`;
+      if (byModel === undefined) return text;
+      const history = { name: file, plantedBug: manifest?.plantedBug, orders: byModel.orders };
+      const beside = text ?? join(options.directory ?? '.', `${stem}.md`);
+      const page = await explain.writeCheckPage(beside, byModel.verdict, history);
+      return [text, page].filter(Boolean).join(' and ') || undefined;
     };
     const written = await waitOnStderr(
       'writing the explanation',

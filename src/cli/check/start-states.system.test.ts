@@ -39,7 +39,7 @@ test('a counterexample shows its start states, and is not stored as a history', 
   const { code, stdout } = await gong([...command, '--explain-dir', file('failure')], { id });
   expect(code).toBe(1);
   expect(stdout).toMatch(
-    /the earlier history left a tape that ends in 19[89]\n +or a tape that ends in 19[89]\n +Minimal counterexample \(1 operation\)/,
+    /the counterexample starts in state a tape that ends in 19[89]\n +or a tape that ends in 19[89]\n +Minimal counterexample \(1 operation\)/,
   );
   expect((await readdir(file('failure'))).filter((name) => name.endsWith('.jsonl'))).toEqual([]);
   expect(await readFile(file('failure/explain.md'), 'utf8')).toMatch(/leaves a tape .* or a tape /);

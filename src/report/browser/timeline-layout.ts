@@ -143,6 +143,8 @@ export function findKeyRange({ bars }: TimelineLayout): readonly [number, number
   const key = bars.filter(({ operation: { isExplained, isCulprit, isProof } }) =>
     hasExplanation ? (isExplained ?? isCulprit) : isProof,
   );
+  // Only a violation has key operations.
+  if (key.length === 0) return [0, 0];
   // An operation with unknown outcome may last until the end of the timeline.
   const endOf = ({ operation, x, width }: TimelineBar): number =>
     x + (operation.outcome === 'info' ? Math.min(width, widthOfLabel(operation)) : width);

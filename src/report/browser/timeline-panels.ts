@@ -20,9 +20,14 @@ const LEGEND = [
 /** Lists only the kinds of operation that the timeline contains. */
 export function renderLegend({ operations }: ViolationTimelineData): readonly HTMLElement[] {
   const used = new Set(operations.flatMap(classifyOperation));
+  const isUndecided = (kind: string): boolean => kind === 'blocked' && !used.has('culprit');
   return [
-    ...LEGEND.filter(([kind]) => used.has(kind)).map(([, style, text]) =>
-      createHtmlElement('span', { class: `key ${style}` }, text),
+    ...LEGEND.filter(([kind]) => used.has(kind)).map(([kind, style, text]) =>
+      createHtmlElement(
+        'span',
+        { class: `key ${style}` },
+        isUndecided(kind) ? 'the search stopped here' : text,
+      ),
     ),
     createHtmlElement(
       'span',

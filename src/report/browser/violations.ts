@@ -64,7 +64,7 @@ export function drawEmbeddedTimeline(element: HTMLElement): void {
 
 class ViolationView {
   readonly #all: readonly ViolationTimelineData[];
-  readonly #choice = createHtmlElement('select', { 'aria-label': 'Diagnosis or failed key' });
+  readonly #choice = createHtmlElement('select', { 'aria-label': 'Diagnosis or key' });
   readonly #sentence = createHtmlElement('p', { class: 'sentence' });
   readonly #drawing = createHtmlElement('div');
   readonly #legend = createHtmlElement('p', { class: 'legend' });
@@ -118,9 +118,9 @@ class ViolationView {
       this.#scrollToSelection();
     };
     const choice = [
-      createButton('‹', 'Previous violation', step(-1)),
+      createButton('‹', 'Previous timeline', step(-1)),
       this.#choice,
-      createButton('›', 'Next violation', step(1)),
+      createButton('›', 'Next timeline', step(1)),
     ];
     return createHtmlElement(
       'div',
@@ -147,7 +147,9 @@ class ViolationView {
     this.#selected =
       operations.find((one) => one.line === line) ??
       operations.find(({ isCulprit }) => isCulprit) ??
-      operations.findLast(({ isProof }) => isProof);
+      operations.findLast(({ isProof }) => isProof) ??
+      operations.find(({ step }) => step?.endsOrder) ??
+      operations.find(({ place }) => place === 1);
     this.#logs.showRange(...timeRangeOf(violation));
     const select = (operation: TimelineOperation): void => this.#selectOperation(operation);
     this.#legend.replaceChildren(...renderLegend(violation));

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
@@ -68,22 +68,22 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('the page of gong ch
   });
 
   /** Checks standard input, which cannot be read a second time, and returns the URL of the page. */
-  function check(name: string, args: readonly string[], input: string): string {
+  function check(name: string, args: readonly string[], input: string, exit = 1): string {
     const { status, stderr } = spawnSync(
       process.execPath,
       [GONG, 'check', '-', '--explain-dir', name, '--explain-budget', '5m', ...args],
       { cwd: project.root, input, encoding: 'utf8' },
     );
-    expect([status, stderr]).toEqual([1, expect.stringContaining(`${name}/explain.html`)]);
+    expect([status, stderr]).toEqual([exit, expect.stringContaining(`${name}/explain.html`)]);
     return pathToFileURL(path.join(project.root, name, 'explain.html')).href;
   }
 
-  function checkModel(name: string, model: string, events: readonly Event[]): string {
+  function checkModel(name: string, model: string, events: readonly Event[], exit = 1): string {
     writeFileSync(path.join(project.root, `${name}.mjs`), model);
     const lines = events.map(
       ([type, process, f, value]) => `${JSON.stringify({ type, process, f, value })}\n`,
     );
-    return check(name, ['--model', `./${name}.mjs`], lines.join(''));
+    return check(name, ['--model', `./${name}.mjs`], lines.join(''), exit);
   }
 
   test('the mouse and the keyboard select an operation, and the page shows its states', async () => {
@@ -121,6 +121,25 @@ describe.runIf(await isTestDependencyAvailable('chromium'))('the page of gong ch
       .getByRole('button', { name: 'Select line 5' })
       .press('Enter');
     expect(await selected()).toEqual({ 'state before': '14', 'state after': '2' });
+    expect(problems).toEqual([]);
+    expect(await auditPage(browser, url, 'check')).toEqual([]);
+  });
+
+  test('a linearizable history gets a page with its witness, and no explanation', async () => {
+    const events: readonly Event[] = [
+      ['invoke', 0, 'withdraw', 5],
+      ['invoke', 1, 'deposit', 7],
+      ['ok', 0, 'withdraw', true],
+      ['ok', 1, 'deposit', true],
+    ];
+    const url = checkModel('valid', WALLET, events, 0);
+    expect(readdirSync(path.join(project.root, 'valid'))).toEqual(['explain.html']);
+    await using opened = await openPage(browser, url);
+    const { page, problems } = opened;
+    expect(await page.locator('h1').innerText()).toMatch(/^\W*LINEARIZABLE/);
+    expect(await readRows(page, '.details')).toEqual({ 'state before': '0', 'state after': '7' });
+    await page.locator('g[data-line="1"] rect').click({ position: { x: 2, y: 8 } });
+    expect(await readRows(page, '.details')).toEqual({ 'state before': '7', 'state after': '2' });
     expect(problems).toEqual([]);
     expect(await auditPage(browser, url, 'check')).toEqual([]);
   });

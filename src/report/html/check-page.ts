@@ -3,44 +3,53 @@ import { describePlantedBug } from '../../results/planted-bug.ts';
 import {
   failuresInOrder,
   type JudgeVerdict,
+  type KeyOrder,
   type NonLinearizableKeyReport,
   type ReportedOperation,
 } from '../../results/verdict.ts';
+import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
 import type { PageData, TimelineOperation, ViolationTimelineData } from '../browser/data.ts';
+import { toneOfExit } from '../text/exit.ts';
 import { viewVerdict } from '../verdicts/index.ts';
 import { cachedPageBundle } from './bundle.ts';
 import { renderScriptedPage } from './shell.ts';
 import { truncateAndSanitize } from './texts.ts';
-import { SHOWN_KEYS_MAX, toKeySubject } from './timeline-subjects.ts';
+import { SHOWN_KEYS_MAX, toKeySubject, toOrderSubject } from './timeline-subjects.ts';
 
 /** The history that `gong check` has read. */
 export interface CheckedHistory {
   readonly name: string;
   readonly plantedBug?: string | undefined;
+  /** The page shows them if no key has failed. */
+  readonly orders?: readonly KeyOrder[] | undefined;
 }
 
 /**
- * Renders the page of a history that is not linearizable. The page needs only the verdict, because a
+ * Renders the page of a checked history. The page needs only the result of the check, because a
  * pipe cannot be read again, and the ids of merged or sorted logs are no positions in a file.
  */
 export async function renderCheckPage(
   verdict: JudgeVerdict,
-  { name, plantedBug }: CheckedHistory,
+  { name, plantedBug, orders = [] }: CheckedHistory,
 ): Promise<string> {
   const { headline, subject } = viewVerdict(verdict);
   const violations = failuresInOrder(verdict).slice(0, SHOWN_KEYS_MAX).map(buildKeyTimeline);
+  const hasFailures = violations.length > 0;
+  const { total } = verdict.keys;
+  const part =
+    hasFailures || orders.length === total ? '' : ` ${orders.length} of the keys have a timeline.`;
   const data: PageData = {
     title: `${headline}: Gong`,
     headline,
-    tone: 'bad',
-    explanation: truncateAndSanitize(`${name}: ${subject}.`, 1_000),
+    tone: toneOfExit(exitCodeOfVerdict(verdict)),
+    explanation: truncateAndSanitize(`${name}: ${subject}.${part}`, 1_000),
     ...(plantedBug !== undefined && {
       warning: truncateAndSanitize(describePlantedBug(plantedBug)),
     }),
     figures: [],
     facts: [],
     diagnoses: [],
-    violations,
+    violations: hasFailures ? violations : orders.map(buildOrderTimeline),
     violationsLeftOut: verdict.keys.invalid - violations.length,
     findings: [],
     charts: null,
@@ -80,6 +89,19 @@ function buildKeyTimeline(failure: NonLinearizableKeyReport): ViolationTimelineD
       }),
     ),
   };
+}
+
+function buildOrderTimeline(order: KeyOrder): ViolationTimelineData {
+  const { key: _, named, synthetic: __, ...texts } = toOrderSubject(order);
+  const traced = [...order.trace.order, ...order.trace.next];
+  const ends = new Map(traced.map(({ operation }) => [operation.id, operation.returnIndex]));
+  const operations = order.operations
+    .filter(({ id }) => named.has(id))
+    .map((one) => ({
+      ...toTimelineOperation(one, ends.get(one.id) ?? null),
+      ...named.get(one.id),
+    }));
+  return { ...texts, operations: operations.toSorted((a, b) => a.begin - b.begin), faults: [] };
 }
 
 /** The trace has the positions of its operations, and the other lists have their times and nodes. */

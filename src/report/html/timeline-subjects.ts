@@ -4,8 +4,10 @@ import { labelOperation } from '../../results/operation-text.ts';
 import { listStartStates } from '../../results/start-states.ts';
 import type {
   CounterexampleOperation,
+  KeyOrder,
   NonLinearizableKeyReport,
   ReportedOperation,
+  ReportedTrace,
 } from '../../results/verdict.ts';
 import type { TimelineOperation, TimelineState, TimelineStep } from '../browser/data.ts';
 import type { RunResults } from '../record.ts';
@@ -130,19 +132,38 @@ function mergeNamed(
   return merged;
 }
 
+export function toOrderSubject({ key, valid, length, trace }: KeyOrder): TimelineSubject {
+  const drawn = trace.order.length;
+  const part = drawn < length ? `; the timeline shows its last ${drawn}` : '';
+  const order = `legal order of ${plural(length, 'operation')}${part}.`;
+  return {
+    key,
+    label: truncateAndSanitize(formatKeyLabel(key)),
+    explanation:
+      valid === true ? `Linearizable, with a ${order}` : `Not decided. The search found a ${order}`,
+    rows: [],
+    notes: [],
+    ...numberTrace(trace),
+    synthetic: [],
+  };
+}
+
 /** Numbers the end of the longest legal order, and adds the states if the result has them. */
 function traceOrder({
   key,
   stuck,
   trace,
 }: NonLinearizableKeyReport): Pick<TimelineSubject, 'states' | 'named'> {
+  if (trace !== undefined) return numberTrace(trace);
   const named = new Map<number, Partial<TimelineOperation>>();
-  if (trace === undefined) {
-    const placed = stuck.lastPlaced.filter(({ id }) => id >= 0).slice(-LAST_LINEARIZED_OPS_MAX);
-    for (const [i, one] of placed.entries())
-      named.set(one.id, { text: truncateAndSanitize(labelOperation(one, key)), place: i + 1 });
-    return { states: [], named };
-  }
+  const placed = stuck.lastPlaced.filter(({ id }) => id >= 0).slice(-LAST_LINEARIZED_OPS_MAX);
+  for (const [i, one] of placed.entries())
+    named.set(one.id, { text: truncateAndSanitize(labelOperation(one, key)), place: i + 1 });
+  return { states: [], named };
+}
+
+function numberTrace(trace: ReportedTrace): Pick<TimelineSubject, 'states' | 'named'> {
+  const named = new Map<number, Partial<TimelineOperation>>();
   const states: TimelineState[] = [];
   const addState = ({ text, change }: TimelineState): number =>
     states.push({
@@ -204,7 +225,7 @@ function listViolationNotes({
   const proof = (counterexample?.operations ?? []).filter(({ isWeak }) => !isWeak).length;
   const needsStart = explanation === undefined || proof > 1;
   const states = needsStart ? listStartStates(counterexample) : [];
-  if (states.length > 0) notes.push(`The earlier history left ${states.join(', or ')}.`);
+  if (states.length > 0) notes.push(`The counterexample starts in state ${states.join(', or ')}.`);
   if (proof > 1) {
     const minimal = counterexample?.isMinimal === true;
     notes.push(

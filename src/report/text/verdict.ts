@@ -172,7 +172,7 @@ function explainCounterexample(failure: NonLinearizableKeyReport): readonly stri
   const count = proof.length;
   return [
     ...listStartStates(counterexample).map((state, i) =>
-      i === 0 ? `  the earlier history left ${state}` : `    or ${state}`,
+      i === 0 ? `  the counterexample starts in state ${state}` : `    or ${state}`,
     ),
     `  ${isMinimal ? 'Minimal counterexample' : 'Counterexample'} (${plural(count, 'operation')}):`,
     ...lines,
