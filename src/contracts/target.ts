@@ -9,6 +9,7 @@ import type { NemesisDefinition } from './custom-nemesis.ts';
 import type { Footprint, FootprintDefinition } from './footprint.ts';
 import type { NodeId } from './names.ts';
 import type { ServerAccess, ServerAddresses, ServerDefinition, UsedServers } from './servers.ts';
+import type { SqlAccess } from './sql-session.ts';
 import type { TopologyAccess } from './topology.ts';
 
 /** The addresses of a node, as one node of the cluster must use them. */
@@ -586,6 +587,8 @@ export interface Target extends TargetTraits {
   readonly servers?: UsedServers;
   /** Present if a target file can name this target in `uses`. */
   readonly asServer?: ServerAccess;
+  /** Present if a benchmark can run the user's own SQL. */
+  readonly sql?: SqlAccess;
   /**
    * True if only followers open connections, to the leader. A one-way cut then blocks that
    * direction, since the other carries nothing. `probe` must report role and term, even without

@@ -65,6 +65,7 @@ export function makeMariadbTarget(): Target {
     name: 'mariadb',
     otherPorts: [4444, 4567, 4568],
     choices: { snapshotIsolation: ['false', 'true'] },
+    sessionChoices: { snapshotIsolation: (is) => `SET SESSION innodb_snapshot_isolation = ${is}` },
     readModes: ['sync-wait', 'local', SERVER_DEFAULT_READ_MODE],
     readVersion: (query) => readProductVersion(query, 'MariaDB'),
     dataFiles: ['data/ib*', 'data/gong/*.ibd', 'data/galera.cache'],
@@ -115,6 +116,7 @@ export function makeTidbTarget(): Target {
     otherPorts: [10_080],
     levels: ['read-committed', 'repeatable-read'],
     choices: { txnMode: ['optimistic', 'pessimistic'] },
+    sessionChoices: { txnMode: (mode) => `SET SESSION tidb_txn_mode = '${mode}'` },
     // In a pessimistic transaction a write sees the latest row and not the snapshot, as in InnoDB.
     documentedGuarantee: ({ isolation, txnMode }) => ({
       isolation:

@@ -95,8 +95,8 @@ async function readChannels(
 ): Promise<readonly Fields[] | undefined> {
   for (const subject of isMariadb ? ['ALL SLAVES'] : ['REPLICA', 'SLAVE']) {
     try {
-      const { rows, columns = [] } = await query(`SHOW ${subject} STATUS`);
-      const names = columns.map(({ name }) =>
+      const { rows, columns } = await query(`SHOW ${subject} STATUS`);
+      const names = columns.map((name) =>
         name.toLowerCase().replace(/^(?:master|source|slave|replica)_/, ''),
       );
       return rows.map((row) => new Map(names.map((name, i) => [name, String(row[i])])));

@@ -1,11 +1,16 @@
-import type { createConnection, SslOptions, ResultSetHeader, RowDataPacket } from 'mysql2';
+import type { Duplex } from 'node:stream';
+import type { createConnection, SslOptions } from 'mysql2';
+import type { StatementResult } from '../../contracts/sql-session.ts';
 import {
   type ErrorKind,
   type LoginFunction,
   KV_TABLE_NAME,
+  levelToSql,
+  type QueryResult,
   type SqlDriverAndDialect,
 } from '../sql/wire.ts';
 import { offersTls } from './greeting.ts';
+import { MysqlQueryStream } from './query-stream.ts';
 import { MYSQL_TLS_FIXES, readMysqlUrl } from './url.ts';
 
 /**
@@ -51,6 +56,11 @@ export const MYSQL_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
   // With a subquery, MariaDB would read all matching rows for each statement.
   deleteMatching: (query, pattern, limit) =>
     query(`DELETE FROM ${KV_TABLE_NAME} WHERE k LIKE ? ORDER BY k LIMIT ${limit}`, [pattern]),
+  withDefaultIsolation: (login, level) => ({
+    login,
+    prepare: async (query) =>
+      void (await query(`SET SESSION TRANSACTION ISOLATION LEVEL ${levelToSql(level)}`)),
+  }),
   loadDriver: () =>
     (driver ??= import('mysql2').then((mysql) => createLoginFunction(mysql.createConnection))),
   runScript: (query, script) => query(script),
@@ -76,32 +86,41 @@ function createLoginFunction(connect: typeof createConnection): LoginFunction {
       stream: socket,
       // The caller enforces its own deadline.
       connectTimeout: 0,
-      rowsAsArray: true,
+      // IGNORE_SPACE would change the server's sql_mode for the user's SQL.
+      flags: ['-LOCAL_FILES', '-CLIENT_QUERY_ATTRIBUTES', '-IGNORE_SPACE'],
       multipleStatements: allowsScripts,
     });
     // A socket that closes during the TLS handshake causes two errors, so the listener precedes the login.
     core.on('error', () => socket.destroy());
     const connection = core.promise();
     await connection.connect();
+    // With TLS, the driver has replaced the socket. Its types omit this member.
+    const sender = new MysqlQueryStream(Reflect.get(core, 'stream') as Duplex);
     return {
-      async query(sql, parameters = []) {
-        // The driver writes buffers in hexadecimal, which is safe in every sql_mode.
-        const values = parameters.map((text) => Buffer.from(text));
-        const [result, columns] = await connection.query<RowDataPacket[][] | ResultSetHeader>(
-          sql,
-          values,
-        );
-        if (!Array.isArray(result))
-          return { value: undefined, rows: [], matched: result.affectedRows };
-        const row: readonly unknown[] | undefined = result[0];
-        return {
-          value: row === undefined ? undefined : String(row[0]),
-          rows: result,
-          columns,
-          matched: 0,
-        };
+      sender,
+      query(sql, parameters = []) {
+        const text = inlineParameters(sql, parameters);
+        return sender.send({ text, mode: 'simple', wantsResults: true }).then(toQueryResult);
       },
       logOut: () => void connection.end().catch(() => {}),
     };
   };
+}
+
+/** A hexadecimal literal is safe in every sql_mode. */
+function inlineParameters(sql: string, parameters: readonly string[]): string {
+  let [text, copied] = ['', 0];
+  for (const value of parameters) {
+    const at = sql.indexOf('?', copied);
+    if (at < 0) break;
+    text += `${sql.slice(copied, at)}X'${Buffer.from(value).toString('hex')}'`;
+    copied = at + 1;
+  }
+  return text + sql.slice(copied);
+}
+
+function toQueryResult([result]: readonly StatementResult[]): QueryResult {
+  const { columns = [], rows = [], matched = 0 } = result ?? {};
+  const [row] = rows;
+  return { value: row && String(row[0]), columns, rows, matched };
 }

@@ -1,11 +1,19 @@
 import type { Client } from 'pg';
+import type { StatementResult } from '../../contracts/sql-session.ts';
+import { getOrCreate } from '../../lib/get-or-create.ts';
 import {
   type ErrorKind,
+  type LoginCredentials,
   type LoginFunction,
   KV_TABLE_NAME,
+  levelToSql,
+  type QueryResult,
+  type SessionSetup,
   type SqlDriverAndDialect,
+  type SqlIsolationLevel,
 } from '../sql/wire.ts';
 import { logIn, LoginRefusal } from './login.ts';
+import { PostgresQueryStream } from './query-stream.ts';
 import { runPostgresScript } from './script.ts';
 import { POSTGRES_TLS_FIXES, readPostgresUrl } from './url.ts';
 
@@ -52,6 +60,7 @@ export const PG_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
       pattern,
     ]);
   },
+  withDefaultIsolation,
   loadDriver: () => (driver ??= import('pg').then((pg) => createLoginFunction(pg.Client))),
   runScript: runPostgresScript,
   classifyError(error) {
@@ -76,26 +85,52 @@ export function isYugabyteOutcomeUnknown(error: unknown): boolean {
   return /expired|unknown transaction/i.test(`${error.message} ${detail}`);
 }
 
+/**
+ * SAFETY: behind a pooler, `SET SESSION` would change the level of other clients. A pooler refuses or
+ * ignores an option of the login.
+ */
+function withDefaultIsolation(login: LoginCredentials, level: SqlIsolationLevel): SessionSetup {
+  const name = levelToSql(level).toLowerCase();
+  const option = `-c default_transaction_isolation=${name.replace(' ', String.raw`\ `)}`;
+  const postgres = { channelBinding: 'disable', isDirect: false, ...login.postgres } as const;
+  const options = `${login.postgres?.options ?? ''} ${option}`.trim();
+  return {
+    login: { ...login, postgres: { ...postgres, options } },
+    async prepare(query) {
+      const { value } = await query('SHOW default_transaction_isolation');
+      if (value?.toLowerCase() !== name)
+        throw new Error(`the server or its pooler ignores --isolation, and uses ${value}`);
+    },
+  };
+}
+
+const NO_RESULT: StatementResult = { columns: [], rows: [], matched: 0 };
+
 function createLoginFunction(Driver: typeof Client): LoginFunction {
   return async (socket, login, reopen) => {
-    const { allowsScripts = false } = login;
     const client = await logIn(Driver, socket, login, reopen);
+    const sender = new PostgresQueryStream(client.connection.stream);
+    const numbered = new Map<string, string>();
     return {
-      async query(sql, parameters = []) {
-        if (allowsScripts)
-          return client.query(sql).then(() => ({ value: undefined, rows: [], matched: 0 }));
-        let count = 0;
-        const text = parameters.length === 0 ? sql : sql.replaceAll('?', () => `$${++count}`);
-        const result = await client.query<[string]>({
-          text,
-          values: [...parameters],
-          rowMode: 'array',
-        });
-        // Of several statements, the first one only sets the isolation level of the second.
-        const { rows, rowCount }: typeof result = Array.isArray(result) ? result[1] : result;
-        return { value: rows[0]?.[0], rows, matched: rowCount ?? 0 };
+      sender,
+      query(sql, parameters = []) {
+        const isSimple = parameters.length === 0;
+        const text = isSimple ? sql : getOrCreate(numbered, sql, () => numberParameters(sql));
+        const mode = isSimple ? 'simple' : 'extended';
+        return sender.send({ text, mode, parameters, wantsResults: true }).then(toQueryResult);
       },
       logOut: () => void client.end().catch(() => {}),
     };
   };
+}
+
+function numberParameters(sql: string): string {
+  let count = 0;
+  return sql.replaceAll('?', () => `$${++count}`);
+}
+
+/** Of several statements, the first one only sets the isolation level of the second. */
+function toQueryResult(results: readonly StatementResult[]): QueryResult {
+  const { columns, rows, matched } = results[1] ?? results[0] ?? NO_RESULT;
+  return { value: rows[0]?.[0] ?? undefined, columns, rows, matched };
 }

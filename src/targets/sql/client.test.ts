@@ -5,6 +5,7 @@ import { MYSQL_DRIVER_AND_DIALECT } from '../mariadb/wire.ts';
 import { PG_DRIVER_AND_DIALECT } from '../postgres/wire.ts';
 import { startRawServer } from '../testing/raw-server.ts';
 import { connectTo } from './client.ts';
+import { stubSession } from './testing/stub-driver.ts';
 import type { QueryFunction, SqlDriverAndDialect } from './wire.ts';
 
 const APPEND: Invocation = { f: 'txn', value: [['append', 1, 1]] };
@@ -23,14 +24,14 @@ async function failingAt(
     const [keyword = ''] = sql.split(' ');
     sent.push(keyword);
     if (statements.includes(keyword)) throw Object.assign(new Error('no'), fields);
-    return { value: undefined, rows: [], matched: 1 };
+    return { value: undefined, columns: [], rows: [], matched: 1 };
   };
   let isClosed = (): boolean => false;
   const wire: SqlDriverAndDialect = {
     ...real,
     loadDriver: async () => async (socket) => {
       isClosed = () => socket.destroyed;
-      return { query, logOut() {} };
+      return stubSession(query);
     },
   };
   await using client = connectTo(

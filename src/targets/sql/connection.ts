@@ -1,32 +1,31 @@
 import { Socket } from 'node:net';
+import type { StatementSender } from '../../contracts/sql-session.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { errorMessage } from '../../lib/text.ts';
 import type { LoginThrottle } from './login-throttle.ts';
 import type {
+  LoggedInSession,
   LoginFunction,
-  LoginCredentials,
   QueryFunction,
+  SessionSetup,
   SqlDriverAndDialect,
 } from './wire.ts';
 
-export interface ConnectionOptions {
+export interface ConnectionOptions extends SessionSetup {
   readonly url: string;
   readonly portDefault: number;
   readonly wire: SqlDriverAndDialect;
-  readonly login: LoginCredentials;
-  /** Sets up each new session. */
-  readonly prepare?: (query: QueryFunction) => Promise<void>;
   /** Shared by the clients of one server. */
   readonly throttle?: LoginThrottle;
 }
 
-type Session = Awaited<ReturnType<LoginFunction>>;
+type SessionWork<T> = (query: QueryFunction, sender: StatementSender) => Promise<T>;
 
 /** A lazily opened connection to one server. It never retries a statement. */
 export class Connection implements Disposable {
   readonly #options: ConnectionOptions;
   #socket: Socket | undefined;
-  #session: Session | undefined;
+  #session: LoggedInSession | undefined;
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
@@ -36,28 +35,11 @@ export class Connection implements Disposable {
    * Runs `work` in a session. On timeout or an unclassified error the socket is destroyed, so that
    * `work` can send nothing more and the server rolls back any open transaction.
    */
-  async runInSession<T>(
-    deadlineNs: number,
-    work: (query: QueryFunction) => Promise<T>,
-  ): Promise<T> {
-    const logIn = await this.#options.wire.loadDriver();
-    const late = Promise.withResolvers<never>();
-    const timer = setTimeout(() => late.reject(new Error('timeout')), deadlineNs / MILLISECOND);
-    try {
-      if (this.#session === undefined || this.#socket?.writable !== true) {
-        this.destroySocket();
-        const open = (): Promise<Session> => this.#openSession(logIn);
-        this.#session = await (this.#options.throttle?.logIn(open, late.promise) ??
-          Promise.race([open(), late.promise]));
-      }
-      return await Promise.race([work(this.#session.query), late.promise]);
-    } catch (error) {
-      const kind = this.#options.wire.classifyError(error)?.kind ?? 'other';
-      if (kind === 'other' || this.#session === undefined) this.destroySocket();
-      throw error;
-    } finally {
-      clearTimeout(timer);
-    }
+  runInSession<T>(deadlineNs: number, work: SessionWork<T>): Promise<T> {
+    const session = this.#session;
+    if (session === undefined || this.#socket?.writable !== true)
+      return this.#logInAndRun(deadlineNs, work);
+    return this.#run(session, deadlineNs / MILLISECOND, work);
   }
 
   /** Closes the socket without logging out. */
@@ -73,7 +55,51 @@ export class Connection implements Disposable {
     this.destroySocket();
   }
 
-  async #openSession(logIn: LoginFunction): Promise<Session> {
+  /** Every operation of a benchmark takes this path, so it avoids `Promise.race` and async functions. */
+  #run<T>({ query, sender }: LoggedInSession, limitMs: number, work: SessionWork<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      let isLate = false;
+      const fail = (error: unknown): void => {
+        // SAFETY: work that has timed out must not destroy the socket of later work.
+        if (isLate) return;
+        isLate = true;
+        clearTimeout(timer);
+        const kind = this.#options.wire.classifyError(error)?.kind ?? 'other';
+        if (kind === 'other') this.destroySocket();
+        reject(error);
+      };
+      const timer = setTimeout(() => fail(new Error('timeout')), limitMs);
+      try {
+        work(query, sender).then((result) => {
+          clearTimeout(timer);
+          resolve(result);
+        }, fail);
+      } catch (error) {
+        fail(error);
+      }
+    });
+  }
+
+  async #logInAndRun<T>(deadlineNs: number, work: SessionWork<T>): Promise<T> {
+    const logIn = await this.#options.wire.loadDriver();
+    const endMs = performance.now() + deadlineNs / MILLISECOND;
+    const late = Promise.withResolvers<never>();
+    const timer = setTimeout(() => late.reject(new Error('timeout')), deadlineNs / MILLISECOND);
+    try {
+      this.destroySocket();
+      const open = (): Promise<LoggedInSession> => this.#openSession(logIn);
+      this.#session = await (this.#options.throttle?.logIn(open, late.promise) ??
+        Promise.race([open(), late.promise]));
+    } catch (error) {
+      this.destroySocket();
+      throw error;
+    } finally {
+      clearTimeout(timer);
+    }
+    return this.#run(this.#session, Math.max(1, endMs - performance.now()), work);
+  }
+
+  async #openSession(logIn: LoginFunction): Promise<LoggedInSession> {
     const { url, portDefault, login, prepare } = this.#options;
     const { hostname, port } = new URL(url);
     let socket = this.#replaceSocket();

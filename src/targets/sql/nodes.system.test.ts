@@ -9,7 +9,9 @@ import type { LocalCluster } from '../../clusters/local/local-cluster.ts';
 import { identifyProcess, isAlive, isSuspendedBySignal } from '../../clusters/local/proc.ts';
 import type { Invocation } from '../../contracts/client.ts';
 import { type NodeId, nodeId } from '../../contracts/names.ts';
+import type { QueryMode, SqlSession, SqlStatement } from '../../contracts/sql-session.ts';
 import type { LaunchableTarget, Target } from '../../contracts/target.ts';
+import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import { makeCockroachTarget } from '../cockroachdb/index.ts';
@@ -91,6 +93,93 @@ function readSettings(fixture: ClusterFixture, target: Target, explicitSettings 
   const endpoints = [fixture.cluster().url(n1)];
   const request = { endpoints, explicitSettings, readMode: '', timeoutNs: GENEROUS_TIMEOUT_NS };
   return target.withSettings?.(explicitSettings, endpoints).readServerSettings?.(request);
+}
+
+function testUserSessions(fixture: ClusterFixture, isPostgres: boolean): void {
+  const open = (settings = {}) =>
+    defined(fixture.target.sql, 'no SQL').openSession(fixture.cluster().url(n1), settings);
+  /** Returns the rows of each statement, and whether a transaction was open after the last one. */
+  async function send(session: SqlSession, ...statements: readonly (string | SqlStatement)[]) {
+    const rows: unknown[] = [];
+    let isOpen: boolean | undefined;
+    const failure = await session.run(GENEROUS_TIMEOUT_NS, async (sender) => {
+      for (const one of statements) {
+        const statement = typeof one === 'string' ? { text: one, mode: 'simple' as const } : one;
+        const results = await sender.send({ wantsResults: true, ...statement });
+        rows.push(...results.flatMap((result) => result.rows));
+      }
+      isOpen = sender.isInTransaction;
+    });
+    return { rows, isOpen, failure };
+  }
+
+  test("a user's session has the server's isolation level, unless the user chose one", async () => {
+    const sql = isPostgres ? 'SHOW transaction_isolation' : 'SELECT @@tx_isolation';
+    using plain = open();
+    using chosen = open({
+      [`${fixture.target.name}.isolation`]: isPostgres ? 'repeatable-read' : 'read-committed',
+    });
+    expect([...(await send(plain, sql)).rows, ...(await send(chosen, sql)).rows].flat()).toEqual(
+      isPostgres ? ['read committed', 'repeatable read'] : ['REPEATABLE-READ', 'READ-COMMITTED'],
+    );
+  });
+
+  test("a user's failed transaction is rolled back, and its session continues", async () => {
+    using session = open();
+    await send(session, 'CREATE TEMPORARY TABLE once (n int PRIMARY KEY)');
+    const insert = 'INSERT INTO once VALUES (1)';
+    expect((await send(session, 'BEGIN', insert, insert)).failure).toMatchObject({
+      code: isPostgres ? '23505' : '1062',
+    });
+    expect(await send(session, 'SELECT n FROM once')).toEqual({ rows: [], isOpen: false });
+    expect(await send(session, `BEGIN; ${insert}; SELECT n, NULL, 'ä' FROM once`)).toEqual({
+      rows: [['1', null, 'ä']],
+      isOpen: true,
+    });
+  });
+
+  test("a user's session logs in again after a timeout", async () => {
+    using session = open();
+    await send(session, 'SELECT 1');
+    const text = isPostgres ? 'SELECT pg_sleep(20)' : 'SELECT SLEEP(20)';
+    const late = await session.run(MILLISECOND, async (sender) => {
+      await sender.send({ text, mode: 'simple' });
+    });
+    expect(late).toEqual({ code: undefined, error: 'timeout' });
+    expect((await send(session, 'SELECT 2')).rows).toEqual([['2']]);
+  });
+
+  test('a value of a megabyte arrives intact', async () => {
+    using session = open();
+    const value = 'ö-'.repeat(350_000);
+    expect((await send(session, `SELECT '${value}' AS v`)).rows.join() === value).toBe(true);
+  });
+
+  if (!isPostgres) return;
+
+  test('only the mode prepared keeps a statement, also if its first run fails', async () => {
+    using session = open();
+    const divide = (mode: QueryMode, by: string | null) =>
+      send(session, { text: 'SELECT 6 / $1::int', mode, parameters: [by] });
+    const count = async () => send(session, 'SELECT count(*) FROM pg_prepared_statements');
+    expect((await divide('extended', '2')).rows).toEqual([['3']]);
+    expect((await count()).rows).toEqual([['0']]);
+    const wrong = await send(session, { text: 'SELEKT', mode: 'prepared' });
+    expect(wrong.failure?.code).toBe('42601');
+    expect((await divide('prepared', '0')).failure?.error).toBe('22012 division by zero');
+    expect((await divide('prepared', '3')).rows).toEqual([['2']]);
+    expect((await divide('prepared', null)).rows).toEqual([[null]]);
+    expect((await count()).rows).toEqual([['1']]);
+  });
+
+  test.each(['simple', 'extended'] as const)('COPY FROM STDIN fails in mode %s', async (mode) => {
+    using session = open();
+    await send(session, 'CREATE TEMPORARY TABLE copied (n int)');
+    expect((await send(session, { text: 'COPY copied FROM STDIN', mode })).failure?.code).toBe(
+      '57014',
+    );
+    expect((await send(session, 'SELECT count(*) FROM copied')).rows).toEqual([['0']]);
+  });
 }
 
 function testOperations(fixture: ClusterFixture): void {
@@ -229,6 +318,7 @@ function testKill(fixture: ClusterFixture): void {
 describe.runIf(await isTestDependencyAvailable('postgres'))('PostgreSQL with a standby', () => {
   const fixture = useCluster(makePostgresTarget(), PG_DRIVER_AND_DIALECT, 2);
   testOperations(fixture);
+  testUserSessions(fixture, true);
   testDrops(fixture);
 
   test('the durability settings are read from the server', async () => {
@@ -337,6 +427,7 @@ for (const [name, target] of [
 describe.runIf(await isTestDependencyAvailable('mariadb'))('a single MariaDB server', () => {
   const fixture = useCluster(makeMariadbTarget(), MYSQL_DRIVER_AND_DIALECT, 1);
   testOperations(fixture);
+  testUserSessions(fixture, false);
   testDrops(fixture);
 
   test('a commit is durable before it is visible, because the binary log is synced', async () => {

@@ -31,7 +31,8 @@ import {
   type SqlSettings,
 } from './settings.ts';
 import { Table } from './table.ts';
-import { KV_TABLE_NAME, type QueryFunction } from './wire.ts';
+import { openUserSession } from './user-session.ts';
+import { KV_TABLE_NAME, type QueryFunction, type SessionSetup } from './wire.ts';
 import type { ServerOptions } from '../server-options.ts';
 import type { ReplicationDialect } from './replication.ts';
 import { PEER_TOPOLOGY, ReplicatedTopology } from './topology.ts';
@@ -82,6 +83,8 @@ export interface SqlDatabaseDefinition extends SqlSettingsSpec {
   readonly otherPorts?: readonly number[];
   /** The `choices` that configure a server at its start. Clients apply all other settings. */
   readonly launchChoices?: readonly string[];
+  /** For each of the other `choices`: the statement that applies a value to a session of the user's SQL. */
+  readonly sessionChoices?: Readonly<Record<string, (value: string) => string>>;
   readonly readModes?: readonly string[];
   /** See `Target.unconfiguredReadMode`. */
   readonly unconfiguredReadMode?: string;
@@ -163,6 +166,7 @@ export function makeSqlTarget(
   /** URLs of nodes that have accepted the login. */
   const admitted = new Set<string>();
   const throttles = new Map<string, LoginThrottle>();
+  const throttleOf = (url: string) => getOrCreate(throttles, url, () => new LoginThrottle());
   /** A probe creates a missing table, so that the history shows which writes were lost with it. */
   const table = { isInUse: false, hasVanished: false };
   let firstDenialMs: number | undefined;
@@ -201,6 +205,26 @@ export function makeSqlTarget(
           login: { ...options.login, allowsScripts: true },
         });
         await connection.runInSession(timeoutNs, (query) => wire.runScript(query, script));
+      },
+    },
+    sql: {
+      protocol: wire.scheme,
+      openSession(url, explicitSettings) {
+        const explicit = stripTargetPrefix(name, explicitSettings);
+        const options = { ...connectionOptions(url), throttle: throttleOf(url) };
+        const setup: SessionSetup =
+          explicit['isolation'] === undefined
+            ? options
+            : wire.withDefaultIsolation(options.login, parser.parse(explicitSettings).isolation);
+        return openUserSession({
+          ...options,
+          login: setup.login,
+          async prepare(query) {
+            await setup.prepare?.(query);
+            for (const [setting, format] of Object.entries(system.sessionChoices ?? {}))
+              if (explicit[setting] !== undefined) await query(format(explicit[setting]));
+          },
+        });
       },
     },
     answersAlone: system.answersAlone?.(config, parser.serverOptions(settings)) ?? false,
@@ -291,7 +315,7 @@ export function makeSqlTarget(
       const client = { readMode, endpoints: endpoints?.length ?? 0, isLaunched };
       const prepare = (query: QueryFunction) => system.prepareSession(query, config, client);
       const readClause = system.readClauses?.[readMode];
-      const throttle = getOrCreate(throttles, url, () => new LoginThrottle());
+      const throttle = throttleOf(url);
       const guard = async (query: QueryFunction) => replicated?.guardSession(url, query);
       return connectTo({ ...connectionOptions(url), prepare, guard, readClause, throttle }, model);
     },

@@ -4,6 +4,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { makeCockroachTarget } from '../cockroachdb/index.ts';
 import { makeMariadbTarget, makeMysqlTarget } from '../mariadb/index.ts';
 import { MYSQL_DRIVER_AND_DIALECT } from '../mariadb/wire.ts';
+import { stubSession } from './testing/stub-driver.ts';
 import type { QueryResult } from './wire.ts';
 
 const timeoutNs = 600 * SECOND;
@@ -27,8 +28,8 @@ interface FakeServer {
 
 const table = (rows: readonly (readonly unknown[])[], ...names: string[]): QueryResult => ({
   value: rows[0] && String(rows[0][0]),
-  rows,
-  columns: names.map((name) => ({ name })),
+  rows: rows.map((row) => row.map(String)),
+  columns: names,
   matched: 0,
 });
 const fail = (errno: number, message = 'refused'): never => {
@@ -69,19 +70,16 @@ function deploy(servers: readonly FakeServer[], make = makeMariadbTarget) {
   const spy = vi.spyOn(MYSQL_DRIVER_AND_DIALECT, 'loadDriver').mockResolvedValue(async (_, to) => {
     const writer = servers[to.port - 1]?.route?.() ?? to.port;
     let isInTransaction = false;
-    return {
-      async query(sql) {
-        if (/^(?:BEGIN|COMMIT|ROLLBACK)/.test(sql)) isInTransaction = sql === 'BEGIN';
-        if (/^(?:INSERT|UPDATE|DELETE|CREATE)/.test(sql)) {
-          writes.push(`${sql.split(' ')[0]} on ${writer}`);
-          return sql.endsWith('1 = 0') ? fail(1146) : table([]);
-        }
-        if (sql.startsWith('SELECT v')) fail(1146, 'no table');
-        const port = (isInTransaction ? undefined : servers[writer - 1]?.readsFrom) ?? writer;
-        return respond(servers[port - 1] ?? {}, port, sql);
-      },
-      logOut() {},
-    };
+    return stubSession(async (sql) => {
+      if (/^(?:BEGIN|COMMIT|ROLLBACK)/.test(sql)) isInTransaction = sql === 'BEGIN';
+      if (/^(?:INSERT|UPDATE|DELETE|CREATE)/.test(sql)) {
+        writes.push(`${sql.split(' ')[0]} on ${writer}`);
+        return sql.endsWith('1 = 0') ? fail(1146) : table([]);
+      }
+      if (sql.startsWith('SELECT v')) fail(1146, 'no table');
+      const port = (isInTransaction ? undefined : servers[writer - 1]?.readsFrom) ?? writer;
+      return respond(servers[port - 1] ?? {}, port, sql);
+    });
   });
   onTestFinished(() => spy.mockRestore());
   const urlOf = (port: number): string => `mysql://127.0.0.1:${port}`;

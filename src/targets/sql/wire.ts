@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import type { SqlAccess, StatementResult, StatementSender } from '../../contracts/sql-session.ts';
 import type { TlsFixes, TlsSetup } from '../endpoints/tls.ts';
 import type { EndpointUrl } from '../endpoints/url.ts';
 
@@ -29,7 +30,7 @@ export interface LoginCredentials {
     readonly channelBinding: 'disable' | 'prefer' | 'require';
     readonly isDirect: boolean;
   };
-  /** If true, each query is a script of any number of statements, without parameters. */
+  /** If true, the session runs the user's SQL, and a query may have any number of statements. */
   readonly allowsScripts?: boolean;
 }
 
@@ -47,19 +48,26 @@ export interface UrlLogin {
   readonly warnings: readonly string[];
 }
 
-export interface QueryResult {
+export interface QueryResult extends StatementResult {
   /** The first column of the first row; undefined without a row. */
   readonly value: string | undefined;
-  /** The columns are as the driver returns them; `String` gives their text. */
-  readonly rows: readonly (readonly unknown[])[];
-  /** Only the driver of MySQL names the columns. */
-  readonly columns?: readonly { readonly name: string }[];
-  /** The number of rows that a modifying statement matched. */
-  readonly matched: number;
+}
+
+/** A connection after its login. */
+export interface LoggedInSession {
+  readonly query: QueryFunction;
+  readonly sender: StatementSender;
+  readonly logOut: () => void;
 }
 
 /** Sends one statement without retrying. Rejects with the driver's error. */
 export type QueryFunction = (sql: string, parameters?: readonly string[]) => Promise<QueryResult>;
+
+export interface SessionSetup {
+  readonly login: LoginCredentials;
+  /** Sets up each new session. */
+  readonly prepare?: (query: QueryFunction) => Promise<void>;
+}
 
 /**
  * Logs in over a socket that is not connected yet. The caller owns the socket, and closes it.
@@ -70,7 +78,7 @@ export type LoginFunction = (
   socket: Socket,
   to: LoginCredentials & { readonly host: string; readonly port: number },
   reopen: () => Socket,
-) => Promise<{ readonly query: QueryFunction; readonly logOut: () => void }>;
+) => Promise<LoggedInSession>;
 
 /**
  * The category of a server error. All except `other` prove that the statement had no effect, unless
@@ -81,7 +89,7 @@ export type ErrorKind = 'aborted' | 'duplicate' | 'no-table' | 'denied' | 'other
 /** A wire protocol with its driver and its dialect of SQL. Statements have `?` for parameters. */
 export interface SqlDriverAndDialect {
   /** The scheme of the URLs that client libraries accept. */
-  readonly scheme: string;
+  readonly scheme: SqlAccess['protocol'];
   /** The environment variable that holds the password. */
   readonly passwordVariable: string;
   /** The schemes of the URLs that `readUrl` understands. */
@@ -98,6 +106,8 @@ export interface SqlDriverAndDialect {
   readonly appendClause: string;
   /** Deletes up to `limit` rows whose keys match a pattern of LIKE, in one statement. */
   deleteMatching(query: QueryFunction, pattern: string, limit: number): Promise<QueryResult>;
+  /** Returns how a session gets the level as its default, without an effect on any other session. */
+  withDefaultIsolation(login: LoginCredentials, level: SqlIsolationLevel): SessionSetup;
   loadDriver(): Promise<LoginFunction>;
   /** Runs a user's script in a session with `allowsScripts`, up to its first error. */
   runScript(query: QueryFunction, script: string): Promise<unknown>;

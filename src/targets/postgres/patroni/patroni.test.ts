@@ -92,6 +92,7 @@ test.each([
 ])('the term of a Patroni %s is its PostgreSQL timeline', async (role, responses) => {
   const status = await readPatroniStatus(async () => ({
     value: responses.shift(),
+    columns: [],
     rows: [],
     matched: 1,
   }));
@@ -102,6 +103,7 @@ test('a standby that does not stream yet has no term', async () => {
   const responses = ['true'];
   const status = await readPatroniStatus(async () => ({
     value: responses.shift(),
+    columns: [],
     rows: [],
     matched: 0,
   }));
