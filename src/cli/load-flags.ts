@@ -1,5 +1,10 @@
 import type { Command } from 'commander';
 
+/** Has no default, because any value would select the load of a benchmark. */
+function append(text: string, previous: readonly string[] = []): readonly string[] {
+  return [...previous, text];
+}
+
 /** Adds the flags of the load that `gong bench`, `gong compare` and `gong sweep` share. */
 export function addLoadFlags(command: Command, scope: 'bench' | 'series'): Command {
   const isBench = scope === 'bench';
@@ -17,6 +22,16 @@ export function addLoadFlags(command: Command, scope: 'bench' | 'series'): Comma
         : `${operations} (default: mixed:50/50)`,
     )
     .option(
+      '--request <text>',
+      "your own HTTP request or Redis command as '[NAME: ]REQUEST[@WEIGHT]', such as 'GET /users/{key}@9'; repeatable",
+      append,
+    )
+    .option(
+      '--header <text>',
+      "header of each HTTP request, where env:NAME reads a variable, such as 'Authorization: Bearer env:TOKEN'; repeatable",
+      append,
+    )
+    .option(
       `--connections <${isBench ? 'list' : 'n'}>`,
       isBench
         ? 'comma-separated connection counts, measured in turn (default: 1,16,64)'
@@ -24,7 +39,7 @@ export function addLoadFlags(command: Command, scope: 'bench' | 'series'): Comma
     )
     .option(
       '--keys <n>',
-      'number of keys that the load phase writes, up to 10000000 (default: 1000)',
+      'number of keys that the load phase writes or {key} selects, up to 10000000 (default: 1000)',
     )
     .option(
       '--distribution <name>',

@@ -46,7 +46,7 @@ export interface InvariantContext {
  */
 export type Invariant = (context: InvariantContext) => unknown;
 
-/** The export `workload` of a file such as `--workload ./seats.ts`. It needs a model or invariants. */
+/** The export `workload` of a file such as `--workload ./seats.ts`. Only a benchmark accepts one without a model or invariants. */
 export interface WorkloadDefinition<
   State = unknown,
   ModelFunction extends string = string,

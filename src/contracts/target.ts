@@ -195,6 +195,8 @@ export interface ClientContext {
   readonly options: ConnectOptions;
   /** A value of the type that another process has written, and that reads may therefore return. */
   readonly priorValue?: string;
+  /** True under the user's own load. A probe must then create and write nothing. */
+  readonly storesNothing?: boolean;
 }
 
 /** The resources that the clients of one run share. */
@@ -321,10 +323,16 @@ export interface LeasePromise {
 
 /** An HTTP request. The body is JSON unless the headers specify another type. */
 export interface HttpRequest {
-  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
+  readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'PATCH' | 'DELETE' | 'OPTIONS';
   readonly path: string;
   readonly body?: string;
   readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** Sends the user's commands to a store with the protocol of Redis, one at a time. */
+export interface CommandClient extends AsyncDisposable {
+  /** Never rejects. The value of a completion is null if the reply holds no data. */
+  send(command: readonly string[], deadlineNs: number): Promise<Completion>;
 }
 
 /**
@@ -734,6 +742,8 @@ export interface Target extends TargetTraits {
   readonly hasCostlyClients?: boolean;
   /** Absent if a benchmark must load its keys with single writes. */
   readonly batchLoading?: BatchLoading;
+  /** Present if `--request` takes Redis commands instead of HTTP requests. */
+  connectForCommands?(url: string): CommandClient;
   /** Absent if only the target's own clients can talk to it. */
   readonly requests?: TargetRequestBuilder;
   /**

@@ -40,6 +40,8 @@ export interface TopologyRequest {
   readonly primary: string | undefined;
   /** The time limit for each server. */
   readonly timeoutNs: number;
+  /** See `ClientContext.storesNothing`. */
+  readonly storesNothing?: boolean;
 }
 
 /** What a run needs from the clients of a topology. */

@@ -6,6 +6,7 @@ import { usageError } from '../lib/failure-message.ts';
 import { shellQuote } from '../lib/text.ts';
 import { isTargetFileSpecifier, type LoadedTarget, loadTargetFile } from '../targets/file/load.ts';
 import type { UserCodeBoundary } from '../targets/file/user-code.ts';
+import { makePlainHttpTarget } from '../targets/http/plain-target.ts';
 import { TARGETS } from '../targets/index.ts';
 import { splitVersion } from '../targets/install/catalog.ts';
 import { isExecutable } from '../targets/install/command.ts';
@@ -32,11 +33,15 @@ export interface FoundTarget {
   readonly uncaughtError: () => Error | undefined;
 }
 
-/** @throws UserError (`usage`) */
+/**
+ * @param needsNoClient - true under the user's own load, for which the address of a server suffices
+ * @throws UserError (`usage`)
+ */
 export async function findTarget(
   flags: RunFlags,
   kind: ClusterKind,
   builtIn?: Target,
+  needsNoClient = false,
 ): Promise<FoundTarget> {
   if (kind.loadTarget !== undefined) return { ...(await kind.loadTarget()), isUserTarget: true };
   const { client, start, isolation = null } = flags;
@@ -49,7 +54,8 @@ export async function findTarget(
     );
   const hasUserNodes = start !== undefined || !kind.startsNodes || kind.isUserConfigured === true;
   const isDefault = flags.target === DEFAULT_RUN_FLAGS.target;
-  if (isDefault && start !== undefined && client === undefined) {
+  const plain = needsNoClient && isDefault && hasUserNodes ? makePlainHttpTarget() : undefined;
+  if (isDefault && start !== undefined && (client ?? plain) === undefined) {
     throw usageError({
       code: 'GONG-E614',
       what: '--start needs a client for the store',
@@ -57,6 +63,7 @@ export async function findTarget(
       fix: 'add --client COMMAND, or --target with a target file or a built-in target such as etcd',
     });
   }
+  refuseUrlAsTarget(flags.target);
   const file =
     isTargetFileSpecifier(flags.target) && !namesProgram(flags.target)
       ? await loadTargetFile(flags.target, flags.moduleScope)
@@ -64,7 +71,7 @@ export async function findTarget(
   const isDriverAlone = isDefault && hasUserNodes && client !== undefined;
   const named = isDriverAlone
     ? undefined
-    : (file?.target ?? builtIn ?? makeBuiltInTarget(flags.target));
+    : (file?.target ?? builtIn ?? plain ?? makeBuiltInTarget(flags.target));
   if (client !== undefined && named?.loadClusterAccess !== undefined) {
     throw usageError({
       code: 'GONG-E614',
@@ -104,6 +111,21 @@ function addUsedServers(target: Target, { uses, code }: LoadedTarget, kind: Clus
     what: `${kind.flag} cannot start the servers that ${code.file} uses`,
     why: 'Gong starts those servers as local processes',
     fix: 'pass --cluster local or netns, or describe all containers in a file for --compose',
+  });
+}
+
+/** The error does not repeat the URL, which may contain a password. */
+function refuseUrlAsTarget(specifier: string): void {
+  const scheme = /^([a-z][a-z\d+.-]*):\/\//i.exec(specifier)?.[1]?.toLowerCase();
+  if (scheme === undefined) return;
+  const store = [...TARGETS.keys()].find((name) => scheme.startsWith(name)) ?? 'NAME';
+  throw usageError({
+    code: 'GONG-E063',
+    what: '--target cannot be a URL',
+    why: '--target names a kind of store or a target file, and --endpoints has its address',
+    fix: scheme.startsWith('http')
+      ? `to measure an HTTP API: gong bench --endpoints ${scheme}://HOST:PORT --request 'GET /PATH'; to check its consistency, create a target file with gong init`
+      : `pass --target ${store} --endpoints URL, or --endpoints env:NAME for a URL with a login`,
   });
 }
 

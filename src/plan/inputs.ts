@@ -55,9 +55,9 @@ export async function loadPlanInputs(
   flags: RunFlags,
   { purpose = 'test', reported, topology, isDurationDefault, ...given }: PlanRequest,
 ): Promise<PlanInputs> {
-  const workloads = await loadRequestedWorkloads(flags);
+  const workloads = await loadRequestedWorkloads(flags, purpose);
   validateSuiteName(flags.suite);
-  const system = await loadSystem(flags, given);
+  const system = await loadSystem(flags, { ...given, storesNothing: purpose === 'own-load' });
   const faults = listRequestedFaults(flags);
   return {
     flags,

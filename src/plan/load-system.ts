@@ -41,6 +41,8 @@ export interface LoadedSystem extends FoundTarget {
   readonly warnings: readonly string[];
   /** The prefix added to every key that is sent to the store. */
   readonly keyPrefix: string | undefined;
+  /** See `ClientContext.storesNothing`. */
+  readonly storesNothing?: boolean;
   readonly hookTimeoutNs: number;
 }
 
@@ -55,6 +57,7 @@ export async function loadSystem(
   request: {
     readonly keyPrefix?: string | undefined;
     readonly clusterKind?: ClusterKind | undefined;
+    readonly storesNothing?: boolean;
   } = {},
 ): Promise<LoadedSystem> {
   const flags = { ...all, set: all.set.filter((pair) => !isWorkloadSetting(pair)) };
@@ -63,7 +66,8 @@ export async function loadSystem(
   const requested = request.clusterKind ?? (await selectClusterKind(flags, listed));
   const hookTimeoutNs = parseDurationFlag('--hook-timeout', flags.hookTimeout);
   const defect = parseDefectFlag(flags, requested);
-  const found = await findTarget(flags, requested, createPlantedBugTarget(defect));
+  const { storesNothing = false } = request;
+  const found = await findTarget(flags, requested, createPlantedBugTarget(defect), storesNothing);
   const { target, isUserTarget } = found;
   const given = Object.fromEntries(flags.set.map(splitSetting));
   const accepted = listed && acceptEndpoints(found, listed, given);
@@ -94,7 +98,8 @@ export async function loadSystem(
     namedSettings: Object.keys(given),
     replacedSettings: accepted?.replacedSettings ?? [],
     warnings: [...describeUntestedRelease(found, clusterKind), ...(accepted?.warnings ?? [])],
-    keyPrefix: request.keyPrefix ?? (mayHaveKeys ? `gong-${unique}-` : undefined),
+    keyPrefix: request.keyPrefix ?? (mayHaveKeys && !storesNothing ? `gong-${unique}-` : undefined),
+    ...(storesNothing && { storesNothing }),
     hookTimeoutNs,
   };
 }

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { normalizeName } from '../../checker/startup.ts';
 import { namedWorkloads } from '../../workloads/index.ts';
 import type { Workload } from '../contracts/workload.ts';
+import { defined } from '../lib/assert.ts';
 import { usageError } from '../lib/failure-message.ts';
 import { isModulePath } from '../lib/module-path.ts';
 import type { RunFlags } from '../lib/options/values.ts';
@@ -10,6 +11,7 @@ import type { UserCodeBoundary } from '../targets/file/user-code.ts';
 import { requireOneOf } from './flags/flag-values.ts';
 import { requireMaelstromWorkload } from './flags/maelstrom-flags.ts';
 import { readYcsbProperties } from './flags/ycsb-properties.ts';
+import type { RunPurpose } from './purpose.ts';
 import { requireShareableOptions } from './shared-run.ts';
 import { loadWorkloadFile } from './user-code/custom-workload.ts';
 
@@ -18,7 +20,16 @@ export interface RequestedWorkload {
   readonly workload: Workload | undefined;
   /** The error boundary of a workload file. */
   readonly code?: UserCodeBoundary;
+  /** True if nothing can be checked. Only a benchmark accepts that, and its run has no clients. */
+  readonly isUnchecked?: boolean;
 }
+
+/** Stands in the plan for the user's own load. It needs no function of the target. */
+const NO_WORKLOAD: Workload = {
+  ...defined(namedWorkloads.get('register'), 'the default workload is missing'),
+  functions: [],
+  mutations: [],
+};
 
 /** Splits the value of `--workload`. The path of an existing file may contain commas. */
 export function listWorkloadNames({
@@ -38,7 +49,9 @@ export function listWorkloadNames({
  */
 export async function loadRequestedWorkloads(
   flags: RunFlags,
+  purpose: RunPurpose = 'test',
 ): Promise<readonly RequestedWorkload[]> {
+  if (purpose === 'own-load') return [{ workload: NO_WORKLOAD, isUnchecked: true }];
   const names = listWorkloadNames(flags);
   if (names.length > 1) {
     requireShareableOptions(flags, names);
@@ -56,7 +69,8 @@ export async function loadRequestedWorkloads(
       fix: 'pass the file to gong bench, or to gong compare or gong sweep outside their variants',
     });
   }
-  if (isModulePath(file) && bin === undefined) return [await loadWorkloadFile(file, moduleScope)];
+  if (isModulePath(file) && bin === undefined)
+    return [await loadWorkloadFile(file, moduleScope, purpose !== 'benchmark')];
   return [{ workload: findRequestedWorkload(flags) }];
 }
 

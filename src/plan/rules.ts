@@ -26,13 +26,15 @@ export interface RunRules {
   readonly seeksOverlap: boolean;
   readonly isMeasurement: boolean;
   readonly mayOverloadStore: boolean;
+  readonly hasClients: boolean;
   readonly linesWaitMs: number | undefined;
 }
 
 const MEASURING_LINES_WAIT_MS = 5000;
 
 /** @throws UserError (`usage`) */
-export function planRules({ flags, purpose }: PlanInputs, system: SystemUnderTest): RunRules {
+export function planRules(inputs: PlanInputs, system: SystemUnderTest): RunRules {
+  const { flags, purpose, workloads } = inputs;
   const { maxDisk, progressTimeout, failoverTimeout } = flags;
   return {
     budget: parseBudgetFlag('--budget', flags.budget),
@@ -50,7 +52,8 @@ export function planRules({ flags, purpose }: PlanInputs, system: SystemUnderTes
     startsRaces: purpose === 'test' || purpose === 'trial',
     seeksOverlap: purpose === 'comparison',
     isMeasurement: isMeasurement(purpose),
-    mayOverloadStore: purpose === 'benchmark',
+    mayOverloadStore: purpose === 'benchmark' || purpose === 'own-load',
+    hasClients: workloads.every(({ isUnchecked }) => isUnchecked !== true),
     linesWaitMs: isMeasurement(purpose) ? MEASURING_LINES_WAIT_MS : undefined,
   };
 }

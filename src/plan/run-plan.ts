@@ -176,7 +176,9 @@ export function listPlanWarnings(...plans: readonly RunPlan[]): readonly string[
 }
 
 /** Returns the level at which the clients of the first workload operate; undefined if the store has no levels. */
-export function findPlannedIsolation({ system, workloads }: RunPlan): string | undefined {
+export function findPlannedIsolation({ inputs, system, workloads }: RunPlan): string | undefined {
+  // The sessions of an own load keep the server's default, unless the user has chosen a level.
+  if (inputs.purpose === 'own-load' && inputs.flags.isolation === undefined) return undefined;
   return findClientIsolation({ ...system, ...workloads[0] });
 }
 

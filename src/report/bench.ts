@@ -12,6 +12,13 @@ import type { Manifest } from '../results/manifest.ts';
 
 /** The workload of the canary clients. A separate name keeps reports from presenting it as the load. */
 export const BENCH_WORKLOAD_NAME = 'bench-canaries';
+/** The workload of a benchmark without canary clients, which has no history and no verdict. */
+export const UNCHECKED_WORKLOAD_NAME = 'bench-load';
+export const NO_CONSISTENCY_CLAIM = 'this load has no model, so Gong checked no consistency';
+
+export function isUncheckedBench(manifest: Pick<Manifest, 'workload'> | undefined): boolean {
+  return manifest?.workload === UNCHECKED_WORKLOAD_NAME;
+}
 
 /** The part of `bench.json` that the reports of a run directory show. */
 export interface StoredBenchmark extends BenchMeasurements {

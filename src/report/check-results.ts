@@ -1,11 +1,12 @@
 import { EXIT, type ExitCode, worstExit } from '../lib/exit-codes.ts';
 import { NODE_CRASHED } from '../results/cluster-log.ts';
 import { exitCodeOfVerdict } from '../results/verdict-exit.ts';
+import { isUncheckedBench } from './bench.ts';
 import { type CheckResult, inSuite, passedResult, type SuiteResult } from './check-result.ts';
 import { describeClusterFinding, exitCodeOfFinding, findingHeadline } from './cluster-findings.ts';
 import { describeKnownFailure, formatKnownFailureLines } from './known-failures.ts';
 import { describeNodeExit, hasCrashed } from './node-exit.ts';
-import type { RunResults } from './record.ts';
+import type { LoadedRunDirectory, RunResults } from './record.ts';
 import { suggestAllowDocumented } from './text/excuses.ts';
 import {
   describeAnomaly,
@@ -241,10 +242,13 @@ function listWarnings(run: RunResults): readonly SuiteResult[] {
 }
 
 function describeCompletion(
-  run: RunResults & { readonly missing?: readonly string[] },
+  run: RunResults & Partial<Pick<LoadedRunDirectory, 'missing' | 'manifest'>>,
 ): SuiteResult {
   const [{ outcome, verdict, missing = [] }, name] = [run, 'the run reached its end'];
-  if (outcome?.interrupted === false && verdict !== undefined) return passedResult(name);
+  const hasResult = isUncheckedBench(run.manifest)
+    ? (run.bench?.figures.length ?? 0) > 0
+    : verdict !== undefined;
+  if (outcome?.interrupted === false && hasResult) return passedResult(name);
   const sentence = outcome?.interrupted ? 'the run was interrupted' : 'the run is incomplete';
   const reason = 'the run ended before it recorded its outcome';
   const unfinished = outcome === undefined && { exit: EXIT.infrastructure, reason };

@@ -9,6 +9,7 @@ import {
 import type { ReportFileWriter } from './format.ts';
 import { writeAtomically } from '../results/atomic-file.ts';
 import { formatProgram } from '../results/program.ts';
+import { isUncheckedBench } from './bench.ts';
 import type { LoadedRunDirectory } from './record.ts';
 import { formatManifestOptionValue } from './command-line.ts';
 import { serializeXmlDocument } from './xml.ts';
@@ -70,7 +71,7 @@ function suiteAttributes({
     program: manifest === undefined ? undefined : formatProgram(manifest),
     seed: manifest?.seed,
     nodes: manifest?.nodes,
-    model: manifest?.model,
+    model: isUncheckedBench(manifest) ? undefined : manifest?.model,
     isolation: manifest?.isolation,
     'strongest-isolation': (verdict && viewVerdict(verdict).strongest) || undefined,
     anomalies: outcome?.anomalies?.map(formatAnomalyCount).join(', ') || undefined,

@@ -10,7 +10,7 @@ import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import { exitCodeName } from './text/exit.ts';
 import { formatScheduledFaults, readRecordedOptions } from './command-line.ts';
-import { BENCH_WORKLOAD_NAME, findFastestMeasurement } from './bench.ts';
+import { BENCH_WORKLOAD_NAME, findFastestMeasurement, isUncheckedBench } from './bench.ts';
 import { readBenchmark, readStatistics, readVerdict } from './documents.ts';
 import { JSON_SCHEMA_VERSION, type ListedRun, type RunListJson } from './json.ts';
 import type { RunResults } from './record.ts';
@@ -156,7 +156,7 @@ async function readPerformance(
   manifest: Manifest | undefined,
   statistics: RunStatisticsSnapshot | undefined,
 ): Promise<Pick<ListedRun, 'okPerSecond' | 'p99Ns'>> {
-  if (manifest?.workload !== BENCH_WORKLOAD_NAME) {
+  if (manifest?.workload !== BENCH_WORKLOAD_NAME && !isUncheckedBench(manifest)) {
     const p99Ns = statistics === undefined ? null : okLatencyP99Ns(statistics);
     return { okPerSecond: statistics?.okPerSecond ?? null, p99Ns };
   }

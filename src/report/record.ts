@@ -24,7 +24,7 @@ import {
   describeReadError,
   type StoredStatistics,
 } from './documents.ts';
-import type { StoredBenchmark } from './bench.ts';
+import { isUncheckedBench, type StoredBenchmark } from './bench.ts';
 import { repairLegacyVerdictOutcomes } from './recorded-outcomes.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 import { formatDuration } from '../lib/duration.ts';
@@ -116,7 +116,7 @@ export async function readRunRecord(directory: string): Promise<LoadedRunDirecto
   const verdict = await readVerdict(paths);
   const statistics = await readStatistics(paths);
   const bench = existsSync(paths.benchJson) ? await readBenchmark(paths) : undefined;
-  for (const each of [verdict, statistics, bench])
+  for (const each of isUncheckedBench(manifest) ? [bench] : [verdict, statistics, bench])
     if (each?.missing !== undefined) missing.push(each.missing);
   const log = await readClusterRecords(cluster, missing);
   const record = {

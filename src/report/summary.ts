@@ -8,6 +8,8 @@ import {
   buildBenchSummaryTable,
   describeBenchHeadline,
   describeRepetitions,
+  isUncheckedBench,
+  NO_CONSISTENCY_CLAIM,
   type StoredBenchmark,
 } from './bench.ts';
 import { describeFault } from './text/faults.ts';
@@ -83,7 +85,9 @@ export function summaryMarkdown(
     bulletSection('Known failures', listLines(results, 'known failures'), SECTION_ITEMS_MAX),
     sanityChecksSection(results),
     bulletSection('Other problems', listLines(results, 'run', 'history'), SECTION_ITEMS_MAX),
-    record.bench === undefined ? measurementsSection(record) : benchmarkSection(record.bench),
+    record.bench === undefined
+      ? measurementsSection(record)
+      : benchmarkSection(record.bench, isUncheckedBench(record.manifest)),
     measuredReads === undefined ? storedStalenessSection(record) : staleReadsSection(measuredReads),
     bulletSection('Thresholds', listLines(results, 'thresholds'), SECTION_ITEMS_MAX),
     bulletSection('Faults', record.faults.map(describeFault), LISTED_FAULTS_MAX),
@@ -99,7 +103,7 @@ function headlineSection(record: LoadedRunDirectory): readonly string[] {
   const items =
     record.bench === undefined || verdict?.valid === false
       ? runHeadline(record)
-      : `${describeBenchHeadline(record.bench, manifest)}; canary clients: ${runHeadline(record)}`;
+      : `${describeBenchHeadline(record.bench, manifest)}; ${isUncheckedBench(manifest) ? '' : 'canary clients: '}${runHeadline(record)}`;
   const excuse = nameAppliedExcuse(outcome);
   const known = excuse
     ? { known: ', known failure', documented: ', documented weakness' }[excuse]
@@ -149,7 +153,7 @@ function sanityChecksSection(results: readonly CheckResult[]): readonly string[]
   ];
 }
 
-function benchmarkSection(bench: StoredBenchmark): readonly string[] {
+function benchmarkSection(bench: StoredBenchmark, isUnchecked: boolean): readonly string[] {
   const summaries = summarizeMeasurements(bench);
   if (summaries.length === 0) return ['## Benchmark', '', 'Nothing was measured.'];
   const [header = [], ...rows] = buildBenchSummaryTable(summaries);
@@ -158,10 +162,12 @@ function benchmarkSection(bench: StoredBenchmark): readonly string[] {
     '',
     ...markdownTable(header, rows.slice(0, TABLE_ROWS_MAX)),
     '',
-    'The rest of this summary describes the canary clients, whose history was checked.',
+    isUnchecked
+      ? `${capitalize(NO_CONSISTENCY_CLAIM)}.`
+      : 'The rest of this summary describes the canary clients, whose history was checked.',
     ...(bench.mergedFrom
       ? [
-          `The table is the sum of ${plural(bench.mergedFrom.length, 'shard')}; the canary clients are those of one shard.`,
+          `The table is the sum of ${plural(bench.mergedFrom.length, 'shard')}${isUnchecked ? '' : '; the canary clients are those of one shard'}.`,
         ]
       : []),
     ...(bench.omissions ?? []).map((note) => escapeMarkdown(note)),
@@ -246,7 +252,8 @@ function formatReproduceCommands({
         `${formatRunCommand(withoutDefectFlag(manifest))}    # without the planted bug`,
       );
     }
-    if (historyBytes !== undefined) commands.push('npx gong check DIR    # DIR: this directory');
+    if (historyBytes !== undefined && !isUncheckedBench(manifest))
+      commands.push('npx gong check DIR    # DIR: this directory');
     lines.push(
       '## Reproduce',
       '',

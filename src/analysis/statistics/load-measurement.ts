@@ -46,7 +46,11 @@ export interface LoadMeasurement extends OperationCounts {
   /** For a mix or a custom workload: the latency of each operation type, such as `insert`. */
   readonly latencyByType?: Readonly<Record<string, LatencySummary>>;
   /** For the same loads: the outcomes of each function. */
-  readonly functions?: Readonly<Record<string, OperationCounts & { readonly histogram: string }>>;
+  readonly functions?: Readonly<
+    Record<string, OperationCounts & Pick<LoadMeasurement, 'histogram' | 'misses'>>
+  >;
+  /** For the user's own load: how many of the successful operations found no data. */
+  readonly misses?: number;
   /** In an open loop: the part of the latency that the load generator's timers have added. */
   readonly startDelay?: LatencySummary;
   /** The share of the reads that found no value, which a read mode with stale reads allows. */
@@ -117,12 +121,23 @@ export function deriveFigures(
 
 /** Returns a measurement for each function of a load, with the function as its operation. */
 export function splitByFunction(one: LoadMeasurement): readonly LoadMeasurement[] {
-  return Object.entries(one.functions ?? {}).map(([operation, { histogram, ...counts }]) => ({
-    ...one,
-    ...deriveFigures(LatencyHistogram.decode(histogram), counts),
-    operation,
-    perSecond: counts.succeeded === 0 ? 0 : (one.perSecond * counts.succeeded) / one.succeeded,
-  }));
+  return Object.entries(one.functions ?? {}).map(
+    ([operation, { histogram, misses, ...counts }]) => ({
+      ...one,
+      ...deriveFigures(LatencyHistogram.decode(histogram), counts),
+      ...(misses !== undefined && { misses }),
+      operation,
+      perSecond: counts.succeeded === 0 ? 0 : (one.perSecond * counts.succeeded) / one.succeeded,
+    }),
+  );
+}
+
+/** Returns the share of the successful operations of an own load that found no data. */
+export function findMissShare({
+  misses = 0,
+  succeeded,
+}: Pick<LoadMeasurement, 'misses' | 'succeeded'>): number {
+  return misses === 0 ? 0 : misses / succeeded;
 }
 
 /** Completes a measurement of an older result, which counts its errors but not their kinds. */

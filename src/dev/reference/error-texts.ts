@@ -946,5 +946,13 @@ export const ERROR_TEXTS: ErrorTexts = {
     'a comparison has several mixes or several numbers of connections',
     'for example --operations read:80+update:20 --connections 32; repeat the command for another load',
   ],
+  E975: [
+    'a request of --request is invalid, or the weights of a load add up to 0',
+    "for example --request 'GET /users/{key}@9'",
+  ],
+  E976: [
+    'a header is invalid, shows a secret, or names an empty variable',
+    "for example --header 'Authorization: Bearer env:TOKEN'",
+  ],
   E970: ['this machine cannot trace nodes, which clock faults need', 'run gong doctor'],
 };

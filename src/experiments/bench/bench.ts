@@ -23,7 +23,12 @@ import {
   benchSettingsForManifest,
   readBenchConfig,
 } from './config.ts';
-import { BENCH_SCHEMA_VERSION, type BenchResults, hasValidFigures } from './document.ts';
+import {
+  BENCH_SCHEMA_VERSION,
+  type BenchResults,
+  hasValidFigures,
+  type StoredOwnLoad,
+} from './document.ts';
 import { checkErrorRate, checkLoadPhase, checkReadBack, checkReads } from './error-rate.ts';
 import { OPERATION_TIMEOUT_NS } from './load/ledger.ts';
 import type { BenchResultsAccumulator } from './load/matrix.ts';
@@ -209,7 +214,9 @@ async function runRepetition(
   return {
     footprints: [
       ...(previous?.footprints ?? []),
-      (await hasOperations(paths)) ? footprint : undefined,
+      (await hasOperations(paths)) || (!run.rules.hasClients && readyMs > 0)
+        ? footprint
+        : undefined,
     ],
     runs: [
       ...runs,
@@ -238,7 +245,7 @@ async function runRepetition(
       ...listPlanWarnings(run),
       ...config.warnings,
       ...[describeDocumentedAnomalies(analyzed.plan.workloads[0], run.system.readMode)].filter(
-        (note) => note !== undefined,
+        (note): note is string => note !== undefined && run.rules.hasClients,
       ),
       ...(shard === undefined ? [] : [describeShard(shard, texts.length > 0)]),
     ],
@@ -256,6 +263,8 @@ async function runRepetition(
       loadVersion: LOAD_VERSION,
       workers: config.workers,
       ...(config.workloadFile !== undefined && { workload: flags.workload ?? '' }),
+      ...(config.own && { ownLoad: toStoredLoad(config.own) }),
+      ...(!run.rules.hasClients && { isUnchecked: true }),
       rtt: run.system.roundTrips?.description,
       isolation: findPlannedIsolation(run),
       ...(config.warnings.length > 0 && { warnings: config.warnings }),
@@ -271,6 +280,11 @@ async function runRepetition(
       ...results,
     },
   };
+}
+
+function toStoredLoad({ type, digest, usesData, entries }: StoredOwnLoad): StoredOwnLoad {
+  const stored = entries.map(({ name, weight, source }) => ({ name, weight, source }));
+  return { type, digest, usesData, entries: stored };
 }
 
 function describeShard({ index, count }: Shard, hasThresholds: boolean): string {

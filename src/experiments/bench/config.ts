@@ -12,6 +12,10 @@ import { splitVersion } from '../../targets/install/catalog.ts';
 import { CANARY_CLIENT_COUNT, createCanaryWorkload } from './canaries.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { isModulePath } from '../../lib/module-path.ts';
+import type { OwnLoad } from './load/own-kinds.ts';
+import { readOwnLoad, selectsOwnLoad } from './own-load-flags.ts';
+import type { RunPurpose } from '../../plan/purpose.ts';
+import { UNCHECKED_WORKLOAD_NAME } from '../../report/bench.ts';
 import { parseShardFlags, type ShardFlags, type ShardSettings } from './shard-flags.ts';
 import { listMetricSubjects, parseBenchThresholds } from './thresholds.ts';
 import { parseWorkersFlag, type WorkerSettings } from './workers-flag.ts';
@@ -49,6 +53,8 @@ export interface BenchConfig extends BenchLoad, ShardSettings, WorkerSettings {
   readonly workload: Workload;
   /** Set by a workload module, whose mix is then the only operation. */
   readonly workloadFile: string | undefined;
+  /** The user's own load, which is then the only operation. */
+  readonly own: OwnLoad | undefined;
   /** The operations and functions that a threshold or a metric may name. */
   readonly subjects: readonly string[];
   readonly repetitions: number;
@@ -71,15 +77,18 @@ const REPETITIONS_MAX = 100;
  *   `parseBenchThresholds`, `parseShardFlags` and `parseWorkersFlag`
  */
 export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
-  const file = readYcsbLoad(flags);
-  const module = file === undefined ? flags.workload : undefined;
+  const isOwn = selectsOwnLoad(flags);
+  const file = isOwn ? undefined : readYcsbLoad(flags);
+  const module = file === undefined && !isOwn ? flags.workload : undefined;
   const isCustom = module !== undefined;
   if (isCustom) refuseDataFlags(flags);
-  const runFlags = await applyIsolation(toRunFlags(flags, module));
-  const planned = await planSoleWorkload(runFlags, { purpose: 'benchmark' });
+  const purpose = isOwn ? 'own-load' : 'benchmark';
+  const runFlags = await applyIsolation(toRunFlags(flags, module), purpose);
+  const planned = await planSoleWorkload(runFlags, { purpose });
+  const own = readOwnLoad(flags, planned);
   const config = flags.dryRun === true ? planned : await adoptServerReportedSettings(planned);
   const [{ system, rules }, [{ workload }]] = [config, config.workloads];
-  const load = parseLoad(flags, file, config);
+  const load = parseLoad(flags, file, config, own);
   const { operations } = load;
   const isOpen = (load.ratePerSecond ?? load.knee) !== undefined;
   const subjects = listMetricSubjects(
@@ -91,13 +100,16 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   });
   const hasPreparedRequests =
     system.target.requests !== undefined &&
-    operations.some(({ type }) => type !== 'ycsb' && type !== 'workload');
+    operations.some(({ type }) => !['ycsb', 'workload', 'own'].includes(type));
   const canaries = new OperationCounter(rules.limits.operationNs);
   let isCounting = false;
   return {
     ...load,
     run: revisePlan(config, {
-      wrapWorkload: (one) => createCanaryWorkload(one, () => isCounting, canaries),
+      wrapWorkload: (one) =>
+        rules.hasClients
+          ? createCanaryWorkload(one, () => isCounting, canaries)
+          : { ...one, name: UNCHECKED_WORKLOAD_NAME },
     }),
     isCounting: () => isCounting,
     onCounting: (is) => (isCounting = is),
@@ -107,6 +119,7 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     warnings: file?.warnings ?? [],
     measuresLag: flags.measuresLag === true,
     workload,
+    own,
     workloadFile: isCustom ? workload.name : undefined,
     ...parseWorkersFlag(flags.workers, system),
     repetitions,
@@ -121,12 +134,15 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
 }
 
 /** In a run, `--isolation` selects a workload of transactions. The canary clients keep theirs. */
-async function applyIsolation({ isolation, ...flags }: RunFlags): Promise<RunFlags> {
+async function applyIsolation(
+  { isolation, ...flags }: RunFlags,
+  purpose: RunPurpose,
+): Promise<RunFlags> {
   if (isolation === undefined) return flags;
   const {
     system: { target },
     workloads: [{ workload }],
-  } = await planSoleWorkload(flags);
+  } = await planSoleWorkload(flags, { purpose });
   if (target.isolation !== undefined) return { workload: workload.name, ...flags, isolation };
   throw usageError({
     code: 'GONG-E500',
@@ -173,6 +189,7 @@ export function benchSettingsForManifest(config: BenchConfig): Manifest['config'
     connections,
     ...data,
     ...(config.workloadFile !== undefined && { workloadFile: config.workloadFile }),
+    ...(config.own !== undefined && { ownLoad: config.own.digest, usesData: config.own.usesData }),
     loadVersion: LOAD_VERSION,
     workers: config.workers,
     rate: ratePerSecond === undefined ? null : `${ratePerSecond}/s`,

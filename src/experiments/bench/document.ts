@@ -11,6 +11,7 @@ import {
 } from '../../analysis/statistics/load-measurement.ts';
 import type { MeasurementSummary } from '../../analysis/statistics/bench-summary.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
+import type { OwnEntry, OwnLoadOf } from './load/own-load.ts';
 import type { LoadPhase } from './load/populate.ts';
 import type { WrongReads } from './load/read-verifier.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -54,10 +55,16 @@ export interface BenchShard extends Shard {
   readonly thresholds: readonly string[];
 }
 
+export type StoredOwnLoad = OwnLoadOf<string, OwnEntry>;
+
 /** The content of `bench.json` and `--json`. Durations are nanoseconds; missing is null. */
 export interface BenchJson extends BenchResults, DataSet, Partial<OverallOutcome> {
   /** The file of `--workload`, which replaces the key space and its values. */
   readonly workload?: string;
+  /** The user's own load. Its entries are the `functions` of each measurement. */
+  readonly ownLoad?: StoredOwnLoad;
+  /** Present if the load has no model. No canary clients ran, and `verdict` is null. */
+  readonly isUnchecked?: true;
   readonly schema: typeof BENCH_SCHEMA_VERSION;
   readonly exit: ExitCode;
   readonly meaning: string;

@@ -13,14 +13,17 @@ import { KEY_DISTRIBUTIONS } from './load/keys.ts';
 import { LATENCY_QUANTILES, type LatencyBound } from './load/knee.ts';
 import { YCSB_WORKLOADS } from './load/mix.ts';
 import { type BenchOperation, KEY_COUNT_MAX, type KeySpaceSettings } from './load/operations.ts';
+import type { OwnLoad } from './load/own-kinds.ts';
 import { findValueBytesMax, type IntegerRange, type ValueSizes } from './load/values.ts';
-import { parseOperations, toWorkloadMix } from './operations-flag.ts';
+import { parseOperations, toOwnOperation, toWorkloadMix } from './operations-flag.ts';
 import type { YcsbLoad } from './ycsb-file.ts';
 import type { RunPlan } from '../../plan/run-plan.ts';
 
 /** The flags of a load that a run lacks. Each selects that load in `gong compare` and `gong sweep`. */
 export const LOAD_FLAG_NAMES = [
   'operations',
+  'request',
+  'header',
   'keys',
   'distribution',
   'valueSize',
@@ -32,8 +35,14 @@ export const LOAD_FLAG_NAMES = [
   'allNodes',
 ] as const;
 
+type RepeatableFlag = 'request' | 'header';
+
 export type LoadFlags = {
-  readonly [Name in (typeof LOAD_FLAG_NAMES)[number]]?: Name extends 'allNodes' ? boolean : string;
+  readonly [Name in (typeof LOAD_FLAG_NAMES)[number]]?: Name extends 'allNodes'
+    ? boolean
+    : Name extends RepeatableFlag
+      ? readonly string[]
+      : string;
 };
 
 export interface TimedLoadFlags extends LoadFlags {
@@ -84,6 +93,7 @@ export function parseLoad(
   given: TimedLoadFlags,
   file: YcsbLoad | undefined,
   run: RunPlan,
+  own?: OwnLoad,
 ): BenchLoad {
   const flags = { ...file?.flags, ...given };
   const { rate, knee, isCompared } = flags;
@@ -95,10 +105,15 @@ export function parseLoad(
       parseIntegerFlag('--connections', text.trim(), { min: 1, max: CONNECTIONS_MAX }),
     );
   const isCustom = flags.workload !== undefined && file === undefined;
-  const operations = isCustom
-    ? [toWorkloadMix(run)]
-    : parseOperations(flags.operations ?? defaults.operations, run);
-  const { distribution, valueSize } = operations.some(({ name }) => YCSB_WORKLOADS.has(name))
+  const operations =
+    own !== undefined
+      ? [toOwnOperation(own, run)]
+      : isCustom
+        ? [toWorkloadMix(run)]
+        : parseOperations(flags.operations ?? defaults.operations, run);
+  const { distribution, valueSize } = operations.some(
+    ({ type, name }) => type === 'ycsb' && YCSB_WORKLOADS.has(name),
+  )
     ? YCSB_DEFAULT_DATA
     : DEFAULT_DATA;
   const data = {

@@ -70,7 +70,7 @@ export async function runAllMeasurements(
   const { config, paths } = options;
   const { run, connections, warmUpMs, data } = config;
   const shards = config.shard?.count ?? 1;
-  const warmUp = warmUpMs > 0 ? countWarmUpConnections(run.system.target, connections) : 0;
+  const warmUp = warmUpMs > 0 ? countWarmUpConnections(run.system.target, config) : 0;
   const loadPhase = Math.min(SETUP_CONNECTION_COUNT, data.keys);
   const sharing = {
     guards: shards,
@@ -169,7 +169,7 @@ async function loadAndMeasure(
       log(formatProgressLine(one));
     },
   };
-  if (config.measuresLag || hasLaggingReplicas(run)) {
+  if (run.rules.hasClients && (config.measuresLag || hasLaggingReplicas(run))) {
     // A shard must keep its schedule.
     const probe = {
       awaitsReplicas: startAtMs === undefined,
@@ -186,6 +186,7 @@ async function loadAndMeasure(
         ...findVisibility(fromNs, toNs),
       };
   } else await measureMatrix(matrix);
+  if (!run.rules.hasClients) return;
   if (!signal.aborted) {
     const { wrongReads, error } = await readBackKeys(prepared, run, unwrittenKeys, insertedKeys);
     measured.wrongReads = sumWrongReads([measured.wrongReads, wrongReads]);

@@ -54,6 +54,7 @@ const SHARED_SETTINGS = [
   'insertOrder',
   'allNodes',
   'loadVersion',
+  'ownLoad',
   'readMode',
 ];
 /** `gong merge` writes these files anew. */

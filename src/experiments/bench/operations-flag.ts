@@ -1,5 +1,6 @@
 import { YCSB_WORKLOADS } from './load/mix.ts';
 import { type BenchOperation, MIX_FUNCTIONS, type OperationMix } from './load/operations.ts';
+import type { OwnLoad } from './load/own-kinds.ts';
 import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { RunPlan } from '../../plan/run-plan.ts';
@@ -105,6 +106,22 @@ export function toWorkloadMix({
     functions.reduce((sum, f) => sum + (load.settings?.[`weight.${f}`] ?? 1), 0);
   const readShare = 1 - weigh(workload.mutations) / weigh(workload.functions);
   return { name: 'workload', type: 'workload', model: workload.model, readMode, readShare };
+}
+
+/** Returns the operation that stands for all entries of an own load. A sole entry lends it its name. */
+export function toOwnOperation(own: OwnLoad, { system, workloads }: RunPlan): BenchOperation {
+  const names = own.entries.map(({ name }) => name);
+  let name = names.length === 1 ? names.join() : 'all';
+  while (names.length > 1 && names.includes(name)) name += '_';
+  // Gong cannot tell which entries write, so it reports no writes per fsync.
+  return {
+    name,
+    type: 'own',
+    own,
+    model: workloads[0].model,
+    readMode: system.readMode,
+    readShare: 1,
+  };
 }
 
 function parseOperationName(

@@ -2,11 +2,12 @@ import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { summarizeMeasurements } from '../../analysis/statistics/bench-summary.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { errorMessage, plural } from '../../lib/text.ts';
+import { capitalize, errorMessage, plural } from '../../lib/text.ts';
 import {
   describeBenchHeadline,
   describeRepetitions,
   listUncheckedReadModes,
+  NO_CONSISTENCY_CLAIM,
 } from '../../report/bench.ts';
 import { escapedHtml } from '../../report/html/html.ts';
 import {
@@ -40,6 +41,7 @@ import {
   toNotesBlock,
 } from './text.ts';
 import { describeDocumentedResults } from './documented.ts';
+import { describeEntries } from './own-entries.ts';
 import { describeDataSet } from './data-set.ts';
 import { describeSubject } from '../../report/subject-facts.ts';
 
@@ -147,7 +149,8 @@ function renderVerdict(
   return escapedHtml`${sentences.filter((one) => one !== false).join(' ')} ${report}`;
 }
 
-function describeCanaries({ verdict, exit }: BenchJson): string {
+function describeCanaries({ verdict, exit, isUnchecked }: BenchJson): string {
+  if (isUnchecked === true) return `${capitalize(NO_CONSISTENCY_CLAIM)}.`;
   if (verdict === null) return 'The history of the canary clients was not checked.';
   if (verdict.valid === false && exit !== EXIT.violation)
     return 'The history of the canary clients is not linearizable, as the target documents.';
@@ -160,13 +163,18 @@ function describeCanaries({ verdict, exit }: BenchJson): string {
 }
 
 function describeSetup(json: BenchJson): readonly Markup[] {
-  const { nodes, workload, isolation, commit, shard, mergedFrom } = json;
+  const { nodes, workload, ownLoad, isolation, commit, shard, mergedFrom } = json;
   const { warning, line } = describeSubject(json);
   return [
     warning && escapedHtml`<strong>${warning}</strong>`,
     `Benchmark on ${plural(nodes, 'node')}${commit ? `, commit ${commit}` : ''}`,
     line,
-    workload === undefined ? describeDataSet(json) : `workload ${workload}`,
+    ...describeEntries(ownLoad?.entries ?? []),
+    ownLoad?.usesData === false
+      ? undefined
+      : workload === undefined
+        ? describeDataSet(json)
+        : `workload ${workload}`,
     isolation && `Isolation level ${isolation}`,
     ...(json.warnings ?? []),
     shard

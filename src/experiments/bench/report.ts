@@ -30,6 +30,8 @@ import {
 } from '../control.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { describeDocumentedResults } from './documented.ts';
+import { describeEntries } from './own-entries.ts';
+import { NO_CONSISTENCY_CLAIM } from '../../report/bench.ts';
 import { describeDataSet } from './data-set.ts';
 
 export interface BenchReport extends BenchEvidence {
@@ -124,7 +126,10 @@ function describeBench(json: BenchJson, facts: RunResults, report: BenchReport):
     facts.verdict?.valid === false && !isExcused ? VIOLATION_HEADLINE : '',
     describeBenchResults(json),
     `tested  ${formatProgram({ target, program })}\n`,
-    json.workload === undefined ? `data     ${describeDataSet(json)}\n` : '',
+    ...describeEntries(json.ownLoad?.entries ?? []).map((line) => `entry    ${line}\n`),
+    json.workload === undefined && json.ownLoad?.usesData !== false
+      ? `data     ${describeDataSet(json)}\n`
+      : '',
     json.isolation === undefined ? '' : `isolation  ${json.isolation}\n`,
     json.rtt === undefined ? '' : `rtt      ${json.rtt}\n`,
     commit ? `commit   ${escapeToOneLine(commit)}\n` : '',
@@ -134,7 +139,9 @@ function describeBench(json: BenchJson, facts: RunResults, report: BenchReport):
     ),
     isExcused
       ? 'verdict  not linearizable, as the target documents\n'
-      : describeVerdict(facts.verdict) + describeDiagnoses(facts),
+      : json.isUnchecked === true
+        ? `verdict  none: ${NO_CONSISTENCY_CLAIM}\n`
+        : describeVerdict(facts.verdict) + describeDiagnoses(facts),
     ...describeDocumentedResults(json).map((line) => `  ${escapeToOneLine(line)}\n`),
     ...[...(json.omissions ?? []), ...report.notes].map((note) => `  ${note}\n`),
     describeRunProblems(facts),

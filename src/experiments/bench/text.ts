@@ -8,6 +8,7 @@ import { formatPercent, plural } from '../../lib/text.ts';
 import {
   describeMeasurement,
   fellBehindTargetRate,
+  findMissShare,
   findThroughputLimit,
   type LoadMeasurement,
   type OverloadReason,
@@ -33,6 +34,7 @@ import { describeWrites } from '../guards/footprint.ts';
 import { findLongestErrorStallNs } from './thresholds.ts';
 import { findSlowestNode } from '../../analysis/staleness/visibility-summary.ts';
 import { buildVisibilityTable, formatVisibility } from '../../report/text/visibility.ts';
+import { describeEntries } from './own-entries.ts';
 import { describeDataSet } from './data-set.ts';
 import { describeDrift, findDrift } from '../../analysis/statistics/drift.ts';
 import { describeRoundTrips } from '../../plan/flags/round-trips.ts';
@@ -63,9 +65,14 @@ export function describeBenchPlan(config: BenchConfig, isDryRun = false): string
     ...describeTopology(system.topology),
     ...describeRoundTrips(system),
     `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections to ${describeLoadedNodes(config)}`,
-    config.workloadFile === undefined
-      ? `  data      ${describeDataSet(data)}`
-      : `  workload  ${config.workloadFile}`,
+    ...describeEntries(config.own?.entries ?? []).map((line) => `  entry     ${line}`),
+    ...(config.own?.usesData === false
+      ? []
+      : [
+          config.workloadFile === undefined
+            ? `  data      ${describeDataSet(data)}`
+            : `  workload  ${config.workloadFile}`,
+        ]),
     ...(isolation === undefined ? [] : [`  isolation ${isolation}`]),
     ...describeWrites(system, !isDryRun && repetitions === 1),
     `  each      ${formatDuration(measuredMs * 1e6)}${config.hasCeiling ? ', and half as long on a bare HTTP server' : ''}`,
@@ -132,6 +139,7 @@ export function listBenchNotes({
       sumCounts([unmeasured, ...figures.map(({ leadIn }) => leadIn)]),
     ),
     ...describeErrors('checked clients', canaries),
+    ...describeMisses(figures),
     ...describeCaveats(figures),
     // A search overloads the store on purpose.
     ...(knees.length > 0 ? [] : figures).flatMap((one): Note[] => {
@@ -161,7 +169,10 @@ export function buildMeasurementTables(figures: readonly LoadMeasurement[]): rea
 
 type TableRow = Readonly<Record<string, string>>;
 
-function buildPerformanceRow(figures: LoadMeasurement): TableRow {
+function buildPerformanceRow(
+  figures: LoadMeasurement,
+  hasMisses = (figures.misses ?? 0) > 0,
+): TableRow {
   const { perSecond, askedPerSecond, ceilingPerSecond, latency, errors, writesPerSync } = figures;
   const stallNs = findLongestErrorStallNs(figures);
   return {
@@ -180,6 +191,7 @@ function buildPerformanceRow(figures: LoadMeasurement): TableRow {
     started: String(figures.started),
     errors: String(errors),
     'error rate': formatPercent(figures.errorRate),
+    misses: hasMisses ? formatPercent(findMissShare(figures)) : '',
     'writes/fsync': writesPerSync === null ? '' : writesPerSync.toFixed(1),
   };
 }
@@ -193,13 +205,16 @@ function buildTypeRows(figures: LoadMeasurement): readonly TableRow[] {
           ...buildLatencyCells(latency),
         }))
       : splitByFunction(figures).map((one) => ({
-          ...buildPerformanceRow({
-            ...one,
-            visibility: [],
-            askedPerSecond: null,
-            ceilingPerSecond: null,
-            writesPerSync: null,
-          }),
+          ...buildPerformanceRow(
+            {
+              ...one,
+              visibility: [],
+              askedPerSecond: null,
+              ceilingPerSecond: null,
+              writesPerSync: null,
+            },
+            (figures.misses ?? 0) > 0,
+          ),
           operation: `  ${one.operation}`,
         }));
   return rows.length > 1 ? rows : [];
@@ -271,6 +286,20 @@ function describeKnee(knee: ThroughputKnee, figures: readonly LoadMeasurement[])
   const why = brokenBy.map((reason) => reasons[reason]).join(' and ') || 'is too high';
   const hint = isLimitedByConnections(figures, knee) ? `; ${BUSY_CONNECTIONS_WARNING}` : '';
   return `${subject} ${kept}; ${brokenPerSecond}/s ${why}${hint}`;
+}
+
+/** The tables of repeated measurements have no column for the misses. */
+function describeMisses(figures: readonly LoadMeasurement[]): readonly Note[] {
+  const entries = figures.flatMap(({ functions = {} }) => Object.entries(functions));
+  const byName = Map.groupBy(entries, ([name]) => name);
+  const shares = Array.from(byName).flatMap(([name, parts]) => {
+    const sum = (field: 'misses' | 'succeeded'): number =>
+      parts.reduce((total, [, one]) => total + (one[field] ?? 0), 0);
+    const share = findMissShare({ misses: sum('misses'), succeeded: sum('succeeded') });
+    return share === 0 ? [] : [`${formatPercent(share)} of ${name}`];
+  });
+  if (shares.length === 0) return [];
+  return [['misses', `${shares.join(', ')} found no data; a miss counts as a success`]];
 }
 
 function describeCaveats(figures: readonly LoadMeasurement[]): readonly Note[] {

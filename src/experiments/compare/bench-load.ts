@@ -11,6 +11,7 @@ import {
 } from '../../lib/options/values.ts';
 import { type BenchConfig, type BenchFlags, readBenchConfig } from '../bench/config.ts';
 import { LOAD_FLAG_NAMES, type LoadFlags } from '../bench/load-flags.ts';
+import { selectsOwnLoad } from '../bench/own-load-flags.ts';
 import { readYcsbProperties } from '../../plan/flags/ycsb-properties.ts';
 import { recordFootprint } from '../guards/footprint.ts';
 
@@ -36,14 +37,16 @@ export function pickLoadFlags(
   flags: LoadFlags & { readonly workload?: string },
 ): LoadFlags | undefined {
   const names = LOAD_FLAG_NAMES.filter((name) => flags[name] !== undefined);
-  if (names.length === 0 && readYcsbProperties(flags.workload) === undefined) return undefined;
+  const isSelected = names.length > 0 || selectsOwnLoad(flags);
+  if (!isSelected && readYcsbProperties(flags.workload) === undefined) return undefined;
   return Object.fromEntries(names.map((name) => [name, flags[name]]));
 }
 
 export function loadFlagsToArgs(flags: LoadFlags): readonly string[] {
   return LOAD_FLAG_NAMES.flatMap((name) => {
     const value = flags[name] ?? false;
-    return value === false ? [] : [flagOfOption(name), ...(value === true ? [] : [value])];
+    if (typeof value === 'boolean') return value ? [flagOfOption(name)] : [];
+    return [value].flat().flatMap((one) => [flagOfOption(name), one]);
   });
 }
 
@@ -99,7 +102,7 @@ function refuseRunOptions(load: LoadFlags, options: GivenOptions): void {
       !(one === 'nemesis' && options[one] === 'none'),
   );
   if (name === undefined) return;
-  const [selector = 'a YCSB file'] = loadFlagsToArgs(load);
+  const [selector = 'this --workload'] = loadFlagsToArgs(load);
   const flag = flagOfOption(name, options[name] === false);
   const isFault = listOptionsAffecting('faults').includes(name);
   throw usageError({

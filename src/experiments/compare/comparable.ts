@@ -49,6 +49,7 @@ const MUST_MATCH_PROPERTIES: readonly (readonly [string, (run: Manifest) => Json
   ['method', ({ isSimultaneous }) => (isSimultaneous === true ? 'simultaneous' : 'sequential')],
   ['workload', ({ workload }) => workload],
   ['version of the benchmark load', findLoadVersion],
+  ['requests or scripts', ({ config }) => config['ownLoad'] ?? null],
   ['mix of value sizes', ({ config }) => config['valueSizes'] ?? null],
   ['scan lengths', ({ config }) => config['scanLengths'] ?? null],
   ['insert order', ({ config }) => config['insertOrder'] ?? 'hashed'],

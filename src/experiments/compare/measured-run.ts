@@ -21,6 +21,7 @@ import {
   isLimitedByConnections,
 } from '../../analysis/statistics/bench-summary.ts';
 import {
+  findMissShare,
   findThroughputLimit,
   type LoadMeasurement,
   withOperationCounts,
@@ -80,7 +81,7 @@ export async function readMeasuredRun(
     ...(record.faults.some(isUnfinishedFailover) && { hasUnfinishedFailover: true }),
     setup: manifest && describeRunLoad(manifest),
     ...(figures && {
-      emptyReadShare: figures.emptyReadShare,
+      emptyReadShare: figures.emptyReadShare ?? (findMissShare(figures) || undefined),
       limit:
         bench?.knees.some((knee) => isLimitedByConnections(bench.figures, knee)) === true
           ? 'connections'
@@ -129,7 +130,7 @@ async function measureMetrics(
   metrics: readonly MetricDefinition[],
 ): Promise<MeasuredRun['values']> {
   const { statistics, load, paths } = record;
-  if (statistics === undefined) return {};
+  if (statistics === undefined && record.bench === undefined) return {};
   const leadership = measureLeadership(parseClusterLog(paths.cluster));
   const readsHistory = record.bench === undefined && metrics.some(({ name }) => isLagMetric(name));
   const lag = readsHistory ? await measureLag(record) : figures;

@@ -16,7 +16,8 @@ import type { LoadMeasurement } from '../../analysis/statistics/load-measurement
 import { MILLISECOND } from '../../lib/duration.ts';
 
 export interface RunMetricInputs {
-  readonly statistics: RunStatisticsSnapshot;
+  /** Undefined for a benchmark without canary clients. */
+  readonly statistics: RunStatisticsSnapshot | undefined;
   readonly leadership: LeadershipMetrics;
   readonly load: LoadGenerationStats | undefined;
   /** For a benchmark: its measurement, in a search the one at the knee. */
@@ -62,7 +63,7 @@ export const CPU_METRIC: MetricDefinition = {
   unit: 'ns',
   isLowerBetter: true,
   of({ statistics, load }) {
-    const { ok } = statistics.operations;
+    const ok = statistics?.operations.ok ?? 0;
     return typeof load?.nodesCpuNs === 'number' && ok > 0 ? load.nodesCpuNs / ok : null;
   },
 };
@@ -111,6 +112,7 @@ export function toComparedMetric(metric: ClientMetric): MetricDefinition {
     unit: metricUnit(metric),
     isLowerBetter: metric.type !== 'ok' && metric.type !== 'rate',
     of: ({ statistics }) => {
+      if (statistics === undefined) return null;
       // The operations per second of a fixed rate say nothing about the store.
       if (name === 'rate' && statistics.closedLoop) return statistics.closedLoop.okPerSecond;
       if (name === 'p50' && statistics.warmUp)

@@ -12,14 +12,17 @@ import type { SystemUnderTest } from '../../plan/system.ts';
 import { describeTopology } from '../../plan/topology.ts';
 import type { RunPlan } from '../../plan/run-plan.ts';
 
-type System = Pick<SystemUnderTest, 'target' | 'clusterKind' | 'keyPrefix'>;
+type System = Pick<SystemUnderTest, 'target' | 'clusterKind' | 'keyPrefix' | 'storesNothing'>;
 
 /** Each run draws its prefix when it starts. */
 const ANY_KEY_PREFIX = `${KEY_PREFIX_STEM}<run id>-`;
 
-/** Returns undefined if Gong starts the cluster, and discards it afterwards. */
-export function findFootprint({ target, clusterKind }: System): Footprint | undefined {
-  return clusterKind.startsNodes ? undefined : (target.footprint ?? BASIC_FOOTPRINT);
+/** Returns undefined if Gong starts the cluster, and discards it afterwards, or if it stores nothing. */
+export function findFootprint(system: System): Footprint | undefined {
+  const { target, clusterKind, storesNothing = false } = system;
+  return clusterKind.startsNodes || storesNothing
+    ? undefined
+    : (target.footprint ?? BASIC_FOOTPRINT);
 }
 
 /** @param hasPrefix - false for a dry run or a series, whose runs have other prefixes */

@@ -1,20 +1,16 @@
 import { usageError } from '../../lib/failure-message.ts';
-
-/** An HTTP request template, such as `PUT /kv/{key} {value}` or `GET /get?key={key} .value`. */
-export interface RequestTemplate {
-  readonly method: string;
-  readonly path: string;
-  /** The body of a write, or the path of the value in a read's JSON response (`.value`). */
-  readonly rest: string | undefined;
-}
+import {
+  isFieldPath,
+  type RequestTemplate,
+  splitRequestTemplate,
+} from '../../lib/request-template.ts';
 
 /** @throws UserError (`usage`, GONG-E386) */
 export function parseRequestTemplate(flag: '--read' | '--write', text: string): RequestTemplate {
-  const [, method = '', path = '', rest] =
-    /^([A-Z]+)\s+(\/\S*)(?:\s+(.+))?$/s.exec(text.trim()) ?? [];
+  const template = splitRequestTemplate(text);
   const isRead = flag === '--read';
-  const problem = findTemplateProblem({ method, path, rest }, isRead);
-  if (problem === undefined) return { method, path, rest };
+  const problem = findTemplateProblem(template, isRead);
+  if (problem === undefined) return template;
   throw usageError({
     code: 'GONG-E386',
     what: `${flag} ${text} is not a valid request template`,
@@ -32,7 +28,7 @@ function findTemplateProblem(template: RequestTemplate, isRead: boolean): string
   if (!request.includes('{key}')) return 'the template has no {key} placeholder';
   if (!isRead)
     return request.includes('{value}') ? undefined : 'the template has no {value} placeholder';
-  if (rest === undefined || /^(\.[\w$]+)+$/.test(rest)) return undefined;
+  if (rest === undefined || isFieldPath(rest)) return undefined;
   return 'the text after the path must select a field of the JSON response, such as .value';
 }
 

@@ -1,4 +1,5 @@
-import { type RequestTemplate, type StatusTemplate, toTemplateLiteral } from './request-form.ts';
+import type { RequestTemplate } from '../../lib/request-template.ts';
+import { type StatusTemplate, toTemplateLiteral } from './request-form.ts';
 import { toStringLiteral } from './config-file.ts';
 import type { StarterServer } from './servers.ts';
 import { generateLaunchCode } from '../../targets/start-command.ts';

@@ -79,9 +79,10 @@ export async function analyzeRun(
   const reads = measureReads(paths, manifest);
   const staleness = await attempt(measureStaleness(recorded, context, reads));
   // If there is no history, the run has already recorded an error.
-  const checked = existsSync(paths.history)
-    ? await attempt(checkHistory(recorded, context, staleness))
-    : undefined;
+  const checked =
+    plan.rules.hasClients && existsSync(paths.history)
+      ? await attempt(checkHistory(recorded, context, staleness))
+      : undefined;
   using _wait = control.showWait?.(
     checked?.valid === false ? 'violation found; diagnosing it' : 'analyzing the run',
   );

@@ -40,23 +40,41 @@ const GUIDE = 'see docs/guides/custom-workloads.md';
 export interface LoadedWorkload {
   readonly workload: Workload;
   readonly code: UserCodeBoundary;
+  /** True if the file has neither a model nor invariants. */
+  readonly isUnchecked: boolean;
 }
 
 /**
+ * @param needsCheck - false for a benchmark
  * @throws UserError (`usage`): the errors of `loadUserExport`, GONG-E780 for an invalid definition or
  *   model, GONG-E781 if the file's code throws or hangs
  */
-export async function loadWorkloadFile(file: string, scope?: string): Promise<LoadedWorkload> {
+export async function loadWorkloadFile(
+  file: string,
+  scope?: string,
+  needsCheck = true,
+): Promise<LoadedWorkload> {
   const { exported, code } = await loadUserExport(file, 'workload', scope);
   const problem = findDefinitionProblem(exported);
   if (problem !== undefined) throw invalidWorkloadError(file, problem);
   const definition = exported as WorkloadDefinition;
+  const isUnchecked =
+    definition.model === undefined && Object.keys(definition.invariants ?? {}).length === 0;
+  if (isUnchecked && needsCheck)
+    throw invalidWorkloadError(
+      file,
+      'the workload lacks a model and invariants, which only the load of a benchmark may: that of gong bench, or of a comparison with --connections',
+    );
   const rules = readInvariantRules(file, definition);
   if (typeof rules === 'string') throw invalidWorkloadError(file, rules);
   const check = (): Workload => code.run(() => buildCheckedWorkload(definition, rules, code));
   try {
     const options = { timeout: CHECK_TIMEOUT_MS };
-    return { workload: new Script('check()').runInNewContext({ check }, options), code };
+    return {
+      workload: new Script('check()').runInNewContext({ check }, options),
+      code,
+      isUnchecked,
+    };
   } catch (error) {
     if (error instanceof UserError) throw error;
     const isLate = isRecord(error) && error['code'] === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
@@ -72,9 +90,7 @@ function findDefinitionProblem(exported: unknown): string | undefined {
   const unknown = Object.keys(exported).find((name) => !MEMBERS.includes(name));
   if (unknown !== undefined)
     return `unknown member ${unknown}; the members of a workload are ${MEMBERS.join(', ')}`;
-  const { model, operations, weights = {}, invariants } = exported;
-  if (model === undefined && Object.keys(invariants ?? {}).length === 0)
-    return 'the workload lacks a model and invariants';
+  const { operations, weights = {} } = exported;
   const entries = isRecord(operations) ? Object.entries(operations) : [];
   if (entries.length === 0 || entries.some(([, draw]) => typeof draw !== 'function'))
     return 'operations must be an object of functions, such as { list: () => null }';

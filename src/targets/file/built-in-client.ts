@@ -5,6 +5,7 @@ import type {
   BuiltInClientTargetDefinition,
   Target,
 } from '../../contracts/target.ts';
+import { defined } from '../../lib/assert.ts';
 import type { UnparsedSettingValues } from '../define-settings.ts';
 import { makeEtcdTarget } from '../etcd/index.ts';
 import { makePostgresTarget } from '../postgres/index.ts';
@@ -118,6 +119,9 @@ export function addBuiltInClient(
       return { ...clients, [Symbol.asyncDispose]: () => attached.disposeAsync() };
     },
     connect: (...args) => addDefiniteErrors(configured.connect(...args), definiteErrors),
+    ...(base.connectForCommands && {
+      connectForCommands: (url) => defined(configured.connectForCommands?.(url), 'no such client'),
+    }),
   };
 }
 

@@ -31,6 +31,8 @@ export type HttpExchangeResult =
 
 /** Far larger than any value. It keeps an endless response from exhausting memory. */
 const BODY_BYTES_MAX = 16 * 2 ** 20;
+/** Tells the parser that a response has no body, whatever its header says. */
+const SKIP_BODY = 1;
 /** Matches characters that would end the path or the request line. */
 const INVALID_PATH_CHARS = /[^\x21-\x7e]/;
 
@@ -173,16 +175,18 @@ export class Connection implements AsyncDisposable {
     const parser = new HTTPParser(HTTPParser.RESPONSE);
     let keepsAlive = false;
     parser[HTTPParser.kOnHeadersComplete] = ({ statusCode, shouldKeepAlive, headers }) => {
-      if (this.#socket !== socket) return;
+      if (this.#socket !== socket) return undefined;
       if (this.#pending === undefined)
-        return this.#failPendingRequest('the server sent a second response to one request');
+        return void this.#failPendingRequest('the server sent a second response to one request');
       this.#pending.status = statusCode;
       if (this.#keepsHeaders) this.#pending.rawHeaders = headers;
       keepsAlive = shouldKeepAlive;
-      if (statusCode < 300 || statusCode >= 400) return;
+      const next = this.#pending.text.startsWith('HEAD ') ? SKIP_BODY : undefined;
+      if (statusCode < 300 || statusCode >= 400) return next;
       // Names and values alternate.
       const at = headers.findIndex((name, i) => i % 2 === 0 && /^location$/i.test(name));
       if (at !== -1) this.#pending.location = headers[at + 1];
+      return next;
     };
     parser[HTTPParser.kOnBody] = (chunk, offset, length) => {
       if (this.#socket === socket) this.#receiveChunk(chunk.subarray(offset, offset + length));

@@ -10,7 +10,8 @@ export class Deployment {
   readonly #topology: RedisTopology;
   readonly #use: TopologyUse;
   readonly #guards = new Map<string, WriteGuard>();
-  readonly #cluster: Pick<ClientRouting, 'urls' | 'names' | 'slots'> | undefined;
+  /** Undefined unless the servers form a Redis Cluster. */
+  readonly cluster: Pick<ClientRouting, 'urls' | 'names' | 'slots'> | undefined;
 
   constructor(topology: RedisTopology, use: TopologyUse) {
     this.#topology = topology;
@@ -21,7 +22,7 @@ export class Deployment {
     const members = layout.members
       .toReversed()
       .flatMap((one) => one.addresses.map((address) => [address, one] as const));
-    this.#cluster = {
+    this.cluster = {
       urls: new Map(members.map(([address, { url }]) => [address, url])),
       names: new Map(members.map(([address, { name }]) => [address, name])),
       slots: use.hasFaults ? undefined : new SlotMap(layout),
@@ -30,16 +31,16 @@ export class Deployment {
 
   /** Returns the URLs together with those of the other servers that get the keys of the run. */
   addDiscovered(urls: readonly string[]): readonly string[] {
-    const shards = this.#cluster === undefined ? [] : this.#topology.servers;
+    const shards = this.cluster === undefined ? [] : this.#topology.servers;
     return [...new Set([...urls, ...shards.map(({ url }) => url)])];
   }
 
   routeClient(url: string, options: ConnectOptions): Partial<ClientRouting> {
-    if (this.#cluster === undefined) return { findGuard: () => this.#guards.get(url) };
+    if (this.cluster === undefined) return { findGuard: () => this.#guards.get(url) };
     const hasReplicas = this.#topology.layout?.hasReadableReplicas === true;
     // A failover may turn a primary into a replica, so its clients send `READONLY` too.
     const sendsReadOnly = hasReplicas && this.#use.allowsStaleReads(options);
-    return { ...this.#cluster, isSharded: true, sendsReadOnly };
+    return { ...this.cluster, isSharded: true, sendsReadOnly };
   }
 
   /** The status of a server whose login may not run `INFO`. */

@@ -17,6 +17,7 @@ import {
   redisLaunchSpec,
   type RedisNodeOptions,
 } from './launch.ts';
+import { connectForCommands } from './own-commands.ts';
 import { RedisStatusProber } from './probe.ts';
 import { promisedConsistency } from './promises.ts';
 import { mapEndpointAddresses } from './redirects.ts';
@@ -106,5 +107,7 @@ export function makeRedisTarget(
       const routing = { urls, names, ...prober.deployment?.routeClient(url, options) };
       return connectTo(url, options, config.wait, routing);
     },
+    connectForCommands: (url) =>
+      connectForCommands(url, { urls: listed, names, ...prober.deployment?.cluster }),
   };
 }

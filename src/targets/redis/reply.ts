@@ -11,8 +11,8 @@ export function isErrorReply(reply: Reply): reply is ErrorReply {
 }
 
 const [CARRIAGE_RETURN, LINE_FEED, DIGIT_ZERO] = [0x0d, 0x0a, 0x30];
-/** No command used here returns more than `ROLE`, which lists each replica in an array of arrays. */
-const ARRAY_DEPTH_MAX = 3;
+/** Bounds the recursion. The deepest replies, such as that of `XINFO STREAM FULL`, stay below it. */
+const ARRAY_DEPTH_MAX = 16;
 
 /** A reply with its encoded length. */
 type ParsedReply = { readonly reply: Reply; readonly bytes: number } | 'malformed' | undefined;
@@ -62,6 +62,7 @@ function readBulkString(from: Buffer, length: number, start: number): ParsedRepl
 }
 
 function readArrayReply(from: Buffer, length: string, start: number, depth: number): ParsedReply {
+  if (length === '-1') return { reply: null, bytes: start };
   if (!/^\d+$/.test(length)) return 'malformed';
   const reply: Reply[] = [];
   let bytes = start;

@@ -164,7 +164,7 @@ export function makeSqlTarget(
   const admitted = new Set<string>();
   const throttles = new Map<string, LoginThrottle>();
   /** A probe creates a missing table, so that the history shows which writes were lost with it. */
-  const table = { isInUse: false, hasVanished: false };
+  const table = { isNeeded: true, isInUse: false, hasVanished: false };
   let firstDenialMs: number | undefined;
   const isDenialFinal = (): boolean =>
     !isUserConfigured || performance.now() - (firstDenialMs ??= performance.now()) > LOGIN_SETUP_MS;
@@ -240,6 +240,7 @@ export function makeSqlTarget(
         const wasInUse = table.isInUse;
         const status = await logins.runProbe(url, timeoutNs, (query) =>
           probeAndCreateTable(system, query, {
+            needsTable: table.isNeeded,
             mayLackTable: (endpoints?.length ?? 0) > 1,
             needsProtection: async () => (await replicated?.needsProtection(url, query)) === true,
             onCreated: () => (table.hasVanished ||= wasInUse),
@@ -277,8 +278,8 @@ export function makeSqlTarget(
         await connection.runInSession(ANALYZE_TIMEOUT_NS, (query) => query(system.analyzeTable));
       },
     },
-    attach() {
-      Object.assign(table, { isInUse: false, hasVanished: false });
+    attach({ storesNothing = false }) {
+      Object.assign(table, { isNeeded: !storesNothing, isInUse: false, hasVanished: false });
       return {
         watchData() {
           table.isInUse = true;
@@ -357,6 +358,7 @@ function promisedConsistency(
 }
 
 interface TableProbeOptions {
+  readonly needsTable: boolean;
   readonly mayLackTable: boolean;
   /** See `ReplicatedTopology.needsProtection`. */
   readonly needsProtection: () => Promise<boolean>;
@@ -370,7 +372,7 @@ interface TableProbeOptions {
 async function probeAndCreateTable(
   { wire, isStandby, failover }: SqlDatabaseDefinition,
   query: QueryFunction,
-  { mayLackTable, needsProtection, onCreated }: TableProbeOptions,
+  { needsTable, mayLackTable, needsProtection, onCreated }: TableProbeOptions,
 ): Promise<NodeStatus> {
   const isProtected = await needsProtection();
   const isReplica = failover === undefined ? isProtected || (await isStandby?.(query)) : undefined;
@@ -384,7 +386,8 @@ async function probeAndCreateTable(
       (error: unknown) => wire.classifyError(error)?.kind === 'no-table' || Promise.reject(error),
     );
   // A proxy may send the read to a standby that lags, but it sends every write to the primary.
-  if (isProtected) await new Table(wire, query).read('gong-probe');
+  if (!needsTable) await query('SELECT 1');
+  else if (isProtected) await new Table(wire, query).read('gong-probe');
   else if (
     (await lacksTable(new Table(wire, query).read('gong-probe'))) &&
     (await lacksTable(query(`DELETE FROM ${KV_TABLE_NAME} WHERE 1 = 0`)))

@@ -85,7 +85,10 @@ export class ReplicatedTopology implements TopologyAccess {
       const reports = await Promise.all(endpoints.map((url) => this.#ask(url, request)));
       const servers = this.#tryRoles(reports, primary, isLast);
       if (!isLast && servers.every(({ role }) => role === 'replica')) continue;
-      const clauses = await this.#dialect.inspectTable(servers, this.#sessions(timeoutNs));
+      const clauses =
+        request.storesNothing === true
+          ? []
+          : await this.#dialect.inspectTable(servers, this.#sessions(timeoutNs));
       return toTopology(servers, clauses, privilege);
     }
   }

@@ -3,10 +3,16 @@ import {
   NEVER_SENT_ERROR_KIND,
   OperationCounter,
 } from '../../../analysis/statistics/operation-counts.ts';
+import type { Completion } from '../../../contracts/client.ts';
 import { type LoadResult, OPERATION_TIMEOUT_NS } from './ledger.ts';
 
 /** Receives each operation that ends after the lead-in, with the time that the ledger records. */
-export type MeasurementListener = (f: string, error: string | undefined, ns: number) => void;
+export type MeasurementListener = (
+  f: string,
+  error: string | undefined,
+  ns: number,
+  completion?: Completion,
+) => void;
 
 export interface LoadResultByFunction extends LoadResult {
   /** Only for a load with functions that have figures of their own. */

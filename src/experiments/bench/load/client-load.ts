@@ -80,6 +80,7 @@ export async function generateClientLoad(options: ClientLoadOptions): Promise<Lo
           invocation.f,
           completion.type === 'ok' ? undefined : completion.error,
           ns,
+          completion,
         );
     },
   });

@@ -17,6 +17,7 @@ import {
   listMeasuredFunctions,
   OperationStream,
 } from './operations.ts';
+import { OwnLoadGenerator } from './own-generator.ts';
 import { guardSampler } from './quota.ts';
 import { type ReadCounts, ReadVerifier, type WrongReads } from './read-verifier.ts';
 import { WorkloadLoad } from './workload-load.ts';
@@ -58,6 +59,8 @@ export interface LoadJob {
 
 export interface JobResult extends LoadResultByFunction {
   readonly reads: ReadCounts;
+  /** For an own load: the successful operations of each entry that found no data. */
+  readonly misses?: ReadonlyMap<string, number> | undefined;
   /** A sample of the acknowledged inserts, for the check at the end. */
   readonly insertedKeys: readonly string[];
   readonly wrongReads: WrongReads | undefined;
@@ -88,7 +91,7 @@ export function findRequestBuilder(
   { operation, ratePerSecond }: Pick<LoadJob, 'operation' | 'ratePerSecond'>,
 ): TargetRequestBuilder | undefined {
   const { type } = operation;
-  if (ratePerSecond !== undefined || type === 'ycsb' || type === 'workload') return undefined;
+  if (ratePerSecond !== undefined || ['ycsb', 'workload', 'own'].includes(type)) return undefined;
   const sample = { f: type === 'txn' ? 'txn' : 'read', key: 'k', value: [['r', 'k', null]] };
   return requests?.buildRequest(sample, operation) && requests;
 }
@@ -110,6 +113,7 @@ export class LoadGenerator implements LoadWorker {
   readonly #ycsb: YcsbKeySpace;
   readonly #workloadLoad: WorkloadLoad;
   readonly #guard: QuotaGuard | undefined;
+  #ownLoad: OwnLoadGenerator | undefined;
   #firstReading: Promise<void> | undefined;
 
   constructor(run: RunPlan, setup: GeneratorSetup) {
@@ -124,6 +128,7 @@ export class LoadGenerator implements LoadWorker {
   }
 
   async prepare({ operation, nodes }: LoadJob): Promise<void> {
+    if (operation.own !== undefined) return;
     // Other workers may have used the quota since this one's last load.
     const reading = this.#guard?.renew();
     // Only the first load waits, because a stalled store must not postpone its own measurement.
@@ -139,6 +144,11 @@ export class LoadGenerator implements LoadWorker {
     if (job.delayMs > 0) await sleepUnlessAborted(job.delayMs, time.signal);
     const requests = findRequestBuilder(this.#run.system.target, job);
     const { operation } = job;
+    if (operation.own !== undefined) {
+      this.#ownLoad ??= new OwnLoadGenerator(operation.own, this.#run, this.#setup);
+      const seen = await this.#ownLoad.run(job, time, (node) => this.#urlOf(node));
+      return { ...seen, reads: { total: 0, empty: 0 }, insertedKeys: [], wrongReads: undefined };
+    }
     const seen = await measureByFunction(
       operation.type === 'workload'
         ? this.#run.workloads[0].workload.functions

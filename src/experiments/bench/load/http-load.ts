@@ -1,6 +1,7 @@
 import type { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import autocannon from 'autocannon';
+import type { Completion } from '../../../contracts/client.ts';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { serializeRequest } from '../../../targets/http/connection.ts';
@@ -31,6 +32,8 @@ export interface CheckedRequest {
   readonly f?: string;
   /** Returns the error message if the body of a response with status 200 is wrong. */
   readonly findError?: (body: string) => string | undefined;
+  /** For an own load: decides the outcome of every response, whatever its status. */
+  readonly classify?: (status: number, body: string) => Completion;
 }
 
 export interface HttpLoadOptions extends LoadTiming {
@@ -150,10 +153,13 @@ function trackClientRequests(
     const latencyNs = (performance.now() - sentMs) * MILLISECOND;
     const { statusCode, body } = response;
     if (statusCode !== 200) onError?.(body);
-    const error = statusCode === 200 ? sent?.findError?.(body) : `HTTP ${statusCode}`;
-    if (error !== undefined) return fail(error);
+    const own = sent?.classify?.(statusCode, body);
+    if (own === undefined) {
+      const error = statusCode === 200 ? sent?.findError?.(body) : `HTTP ${statusCode}`;
+      if (error !== undefined) return fail(error);
+    } else if (own.type !== 'ok') return fail(own.error);
     ledger.recordSuccess(latencyNs);
-    if (onMeasured && ledger.hasStarted) onMeasured(sent?.f ?? '', undefined, latencyNs);
+    if (onMeasured && ledger.hasStarted) onMeasured(sent?.f ?? '', undefined, latencyNs, own);
     sent = undefined;
   };
   internals.parser.execute = (chunk) => {

@@ -59,6 +59,7 @@ async function perform(request: LoadRequest): Promise<EncodedResult | undefined>
         logDir,
         settings: run.system.settings,
         options: toConnectOptions(first),
+        storesNothing: first.type === 'own',
       };
       // The parent has written strings, unless each worker has the keys of its own workload.
       owned.use(

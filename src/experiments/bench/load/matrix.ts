@@ -82,7 +82,7 @@ async function findThroughputKnee(
 async function warmUp(options: MatrixOptions): Promise<void> {
   const { operations, ratePerSecond, warmUpMs, signal } = options;
   const uncounted = { ...options, leadInMs: 0, measuredMs: warmUpMs, onCounting: () => {} };
-  const connections = countWarmUpConnections(options.store.target, options.connections);
+  const connections = countWarmUpConnections(options.store.target, options);
   for (const operation of operations) {
     if (signal.aborted) return;
     const combination = { operation, connections, ratePerSecond };
@@ -90,9 +90,14 @@ async function warmUp(options: MatrixOptions): Promise<void> {
   }
 }
 
-export function countWarmUpConnections(target: Target, measured: readonly number[]): number {
-  // Driver processes that no measurement uses would be warmed up for nothing.
-  return target.hasCostlyClients === true ? Math.max(...measured) : WARM_UP_CONNECTIONS;
+export function countWarmUpConnections(
+  target: Target,
+  { operations, connections }: Pick<MatrixOptions, 'operations' | 'connections'>,
+): number {
+  // Driver processes that no measurement uses would be warmed up for nothing. An own load may meet
+  // a store in use, which must get no more connections than the user has chosen.
+  const isLimited = target.hasCostlyClients === true || operations.some(({ own }) => own);
+  return isLimited ? Math.max(...connections) : WARM_UP_CONNECTIONS;
 }
 
 function countAsUnmeasured(figures: LoadMeasurement, { unmeasured }: MatrixOptions): void {

@@ -105,10 +105,18 @@ export async function measureCombination(
     ...deriveFigures(latency, counts),
     series,
     ...(seen.reads.empty > 0 && { emptyReadShare: seen.reads.empty / seen.reads.total }),
+    ...(seen.misses && { misses: seen.misses.values().reduce((sum, one) => sum + one, 0) }),
     ...(byType && {
       latencyByType: Object.fromEntries(usedTypes.map(([f, one]) => [f, one.latency.summary()])),
       functions: Object.fromEntries(
-        types.map(([f, one]) => [f, { ...one.counts, histogram: one.latency.encode() }]),
+        types.map(([f, one]) => [
+          f,
+          {
+            ...one.counts,
+            histogram: one.latency.encode(),
+            ...(seen.misses && { misses: seen.misses.get(f) ?? 0 }),
+          },
+        ]),
       ),
     }),
     ...(startDelay && { startDelay: startDelay.summary() }),

@@ -1,6 +1,7 @@
 import type { Invocation } from '../../../contracts/client.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
 import { type KeyDistribution, createKeySampler, hashKeyNumber } from './keys.ts';
+import type { OwnLoad } from './own-kinds.ts';
 import { deriveValuePair, type IntegerRange, ValueGenerator, type ValueSizes } from './values.ts';
 
 /** Increases with every change of the keys or values that makes earlier results incomparable. */
@@ -27,7 +28,7 @@ export interface OperationMix {
 export interface BenchOperation {
   /** The name on the command line and in tables, such as `read:stale`. */
   readonly name: string;
-  readonly type: 'write' | 'read' | 'mixed' | 'cas' | 'txn' | 'ycsb' | 'workload';
+  readonly type: 'write' | 'read' | 'mixed' | 'cas' | 'txn' | 'ycsb' | 'workload' | 'own';
   /** The checker's model, as in `ConnectOptions`. */
   readonly model: string;
   readonly readMode: string;
@@ -35,6 +36,8 @@ export interface BenchOperation {
   readonly readShare: number;
   /** Present for the type `ycsb`, which is any mix of YCSB's functions. */
   readonly mix?: OperationMix | undefined;
+  /** Present for the type `own`. */
+  readonly own?: OwnLoad | undefined;
 }
 
 export interface KeySpaceSettings extends ValueSizes {
@@ -46,7 +49,8 @@ export interface KeySpaceSettings extends ValueSizes {
 }
 
 /** Returns the functions of an operation that have figures of their own. */
-export function listMeasuredFunctions({ type, mix }: BenchOperation): readonly string[] {
+export function listMeasuredFunctions({ type, mix, own }: BenchOperation): readonly string[] {
+  if (own !== undefined) return own.entries.map(({ name }) => name);
   return type === 'mixed' ? ['read', 'write'] : Object.keys(mix?.shares ?? {});
 }
 

@@ -34,7 +34,7 @@ const PROGRESS_INTERVAL_NS = 5 * SECOND;
  * Writes every key, in batches if the target has them, so that reads find a value.
  *
  * @param unwrittenKeys - receives the keys whose write was not acknowledged
- * @returns null for transactions and custom workloads, which write their own keys
+ * @returns null for transactions and custom workloads, which write their own keys, and for an own load
  * @throws UserError (`infrastructure`, GONG-E314) if the store accepts no writes, or stops doing so
  */
 export async function populateKeys(
@@ -43,7 +43,7 @@ export async function populateKeys(
   unwrittenKeys: string[],
 ): Promise<LoadPhase | null> {
   const { store, operations, stream, clock, signal, unmeasured, guard } = prepared;
-  const writer = operations.find(({ type }) => type !== 'txn' && type !== 'workload');
+  const writer = operations.find(({ type }) => !['txn', 'workload', 'own'].includes(type));
   if (writer === undefined) return null;
   const keys = stream.countInitialWrites();
   const { valueBytes } = stream.data;

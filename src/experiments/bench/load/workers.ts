@@ -81,6 +81,9 @@ function sumResults(results: readonly JobResult[]): JobResult {
     ...(first.startDelay && { startDelay: merge(({ startDelay }) => startDelay) }),
     ...(first.byType && { byType: new Map(byType) }),
     reads: { total: sum(({ reads }) => reads.total), empty: sum(({ reads }) => reads.empty) },
+    misses:
+      first.misses &&
+      new Map(first.misses.keys().map((f) => [f, sum(({ misses }) => misses?.get(f) ?? 0)])),
     insertedKeys: first.insertedKeys,
     wrongReads: sumWrongReads(results.map(({ wrongReads }) => wrongReads)),
     fullStore: results.find(({ fullStore }) => fullStore !== undefined)?.fullStore,
