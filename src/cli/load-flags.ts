@@ -12,7 +12,7 @@ export function addLoadFlags(command: Command, scope: 'bench' | 'series'): Comma
     'write, read, read:MODE, insert, scan, cas, txn, ycsb-a to ycsb-f, mixed:90/10 (reads/writes), or a mix such as read:70+update:20+insert:5+scan:3+read-modify-write:2';
   if (!isBench)
     command.optionsGroup(
-      'Load of a benchmark (any of these options, or a YCSB file as --workload):',
+      'Load of a benchmark (any of these options, or pgbench scripts or a YCSB file as --workload):',
     );
   return command
     .option(
@@ -30,6 +30,11 @@ export function addLoadFlags(command: Command, scope: 'bench' | 'series'): Comma
       '--header <text>',
       "header of each HTTP request, where env:NAME reads a variable, such as 'Authorization: Bearer env:TOKEN'; repeatable",
       append,
+    )
+    .option('--define <name=value>', 'variable of the pgbench scripts; repeatable', append)
+    .option(
+      '--query-mode <name>',
+      'how pgbench scripts send statements to PostgreSQL: simple, extended or prepared (default: simple)',
     )
     .option(
       `--connections <${isBench ? 'list' : 'n'}>`,

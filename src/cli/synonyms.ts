@@ -23,6 +23,7 @@ const FLAGS_BY_FORM: readonly (readonly [RegExp, ...string[]])[] = [
   [/^[a-z][a-z\d+]*:\/\//i, '--endpoints'],
   [/compose[^/]*\.ya?ml$/i, '--compose'],
   [/\.json$/i, '--schedule'],
+  [/\.(sql|pgbench)(@[\d.]+)?$/i, '--workload'],
   [/(workload|model)[^/]*\.m?[jt]s$/i, '--workload'],
   [/\.m?[jt]s$/i, '--target', '--workload'],
 ];

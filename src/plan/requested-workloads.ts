@@ -10,6 +10,7 @@ import type { RunFlags } from '../lib/options/values.ts';
 import type { UserCodeBoundary } from '../targets/file/user-code.ts';
 import { requireOneOf } from './flags/flag-values.ts';
 import { requireMaelstromWorkload } from './flags/maelstrom-flags.ts';
+import { namesScripts } from './flags/script-names.ts';
 import { readYcsbProperties } from './flags/ycsb-properties.ts';
 import type { RunPurpose } from './purpose.ts';
 import { requireShareableOptions } from './shared-run.ts';
@@ -52,6 +53,14 @@ export async function loadRequestedWorkloads(
   purpose: RunPurpose = 'test',
 ): Promise<readonly RequestedWorkload[]> {
   if (purpose === 'own-load') return [{ workload: NO_WORKLOAD, isUnchecked: true }];
+  if (namesScripts(flags.workload)) {
+    throw usageError({
+      code: 'GONG-E981',
+      what: `--workload ${flags.workload} names a pgbench script`,
+      why: 'a script describes the load of a measurement, and has no model for a check',
+      fix: 'pass it to gong bench, gong compare or gong sweep; a script in a variant also needs --connections',
+    });
+  }
   const names = listWorkloadNames(flags);
   if (names.length > 1) {
     requireShareableOptions(flags, names);

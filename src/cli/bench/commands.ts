@@ -17,7 +17,7 @@ export function addBenchCommand({
   addLoadFlags(bench, 'bench')
     .option(
       '--workload <file>',
-      'take the load from a YCSB workload file, or measure and check the operations of a workload file such as ./seats.ts',
+      'take the load from pgbench scripts such as ./read.sql@9,./order.sql@1 or from a YCSB workload file, or measure and check the operations of a workload file such as ./seats.ts',
     )
     .option('--duration <time>', 'duration of each measurement (default: 2s)')
     .option(

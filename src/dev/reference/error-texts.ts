@@ -839,6 +839,14 @@ export const ERROR_TEXTS: ErrorTexts = {
     'Gong could not delete the objects of the run in a Kubernetes namespace',
     'run the kubectl delete command in the message; the history was still checked',
   ],
+  E890: [
+    'a pgbench script has a syntax error, a variable that is never set, or a construct that Gong does not support',
+    'correct the line that the message names',
+  ],
+  E891: [
+    'a pgbench script is unreadable, or does not suit the target or the other options',
+    'for example --target postgres --workload ./read.sql@9,./order.sql@1 --define customers=5000',
+  ],
   E900: [
     "a node exited, perhaps because a signal failed a call with EINTR under Gong's system call filter",
     'install the signal handlers of the store with SA_RESTART, or use --cluster docker',
@@ -933,7 +941,10 @@ export const ERROR_TEXTS: ErrorTexts = {
     'send all traffic between nodes to the addresses in peers, or remove --rtt',
   ],
   E980: ['Gong cannot start nodes on Windows', 'run Gong in WSL 2'],
-  E981: ['a YCSB workload file was passed to a command that checks a workload'],
+  E981: [
+    'a YCSB workload file or a pgbench script was passed to a command that checks a workload',
+    'pass the file to gong bench, gong compare or gong sweep',
+  ],
   E982: [
     'a YCSB workload file has an invalid value, exceeds 1 MiB, or is not for the core workload',
     'correct the property, or shorten the file; a comment needs a line of its own',

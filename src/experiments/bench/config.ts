@@ -157,8 +157,8 @@ function toRunFlags(flags: BenchFlags, workload: string | undefined): RunFlags {
     throw usageError({
       code: 'GONG-E310',
       what: `the load of a benchmark cannot be the workload ${workload}`,
-      why: '--workload takes the path of a YCSB file of at most 1 MiB or of a workload file here',
-      fix: 'pass a file such as ./workloada or ./seats.ts, or choose built-in operations with --operations',
+      why: '--workload takes the path of a pgbench script, of a YCSB file of at most 1 MiB or of a workload file here',
+      fix: 'pass a file such as ./read.sql, ./workloada or ./seats.ts, or choose built-in operations with --operations',
     });
   }
   const builtIn = TARGETS.get(splitVersion(flags.target).target)?.();

@@ -24,6 +24,8 @@ export const LOAD_FLAG_NAMES = [
   'operations',
   'request',
   'header',
+  'define',
+  'queryMode',
   'keys',
   'distribution',
   'valueSize',
@@ -35,7 +37,7 @@ export const LOAD_FLAG_NAMES = [
   'allNodes',
 ] as const;
 
-type RepeatableFlag = 'request' | 'header';
+type RepeatableFlag = 'request' | 'header' | 'define';
 
 export type LoadFlags = {
   readonly [Name in (typeof LOAD_FLAG_NAMES)[number]]?: Name extends 'allNodes'

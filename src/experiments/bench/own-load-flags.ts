@@ -1,14 +1,16 @@
 /** Selects and reads the user's own load. */
 import { usageError } from '../../lib/failure-message.ts';
 import { flagOfOption } from '../../lib/options/command-line.ts';
+import { namesScripts } from '../../plan/flags/script-names.ts';
 import type { RunPlan } from '../../plan/run-plan.ts';
 import type { TimedLoadFlags } from './load-flags.ts';
 import type { OwnLoad } from './load/own-kinds.ts';
 import { parseRequests } from './request-flag.ts';
+import { readScripts, refuseScriptFlags } from './script-flags.ts';
 
 /** Whether the flags describe an own load. This is decided before the target is loaded. */
 export function selectsOwnLoad(flags: TimedLoadFlags): boolean {
-  return flags.request !== undefined;
+  return flags.request !== undefined || namesScripts(flags.workload);
 }
 
 /**
@@ -16,10 +18,12 @@ export function selectsOwnLoad(flags: TimedLoadFlags): boolean {
  *
  * @throws UserError (`usage`)
  */
-export function readOwnLoad(flags: TimedLoadFlags, { system }: RunPlan): OwnLoad | undefined {
-  const { request, header } = flags;
+export function readOwnLoad(flags: TimedLoadFlags, run: RunPlan): OwnLoad | undefined {
+  const { request, header, workload } = flags;
+  if (!namesScripts(workload)) refuseScriptFlags(flags);
   if (request === undefined) {
-    if (header === undefined) return undefined;
+    if (header === undefined)
+      return namesScripts(workload) ? readScripts(workload, flags, run) : undefined;
     throw usageError({
       code: 'GONG-E976',
       what: '--header needs --request',
@@ -35,5 +39,5 @@ export function readOwnLoad(flags: TimedLoadFlags, { system }: RunPlan): OwnLoad
       why: 'both options describe the whole load',
       fix: 'remove one of the two options',
     });
-  return parseRequests({ request, header }, system.target);
+  return parseRequests({ request, header }, run.system.target);
 }

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { PlainText } from '../../../checker/index.ts';
 import type { QueryMode } from '../../contracts/sql-session.ts';
 import { usageError } from '../../lib/failure-message.ts';
+import { flagOfOption } from '../../lib/options/command-line.ts';
 import { formatSize } from '../../lib/size.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { requireOneOf } from '../../plan/flags/flag-values.ts';
@@ -16,14 +17,22 @@ import type { ScriptLoad } from './pgbench/sessions.ts';
 
 const QUERY_MODES: readonly QueryMode[] = ['simple', 'extended', 'prepared'];
 const DEFINITION_PATTERN = new RegExp(`^(${VARIABLE_NAME})=(.*)$`, 's');
+const DATA_FLAG_NAMES = ['operations', 'keys', 'distribution', 'valueSize'] as const;
 const SCRIPT_BYTES_MAX = 2 ** 20;
 
 /** @throws UserError (`usage`): GONG-E890 for the content of a script, and otherwise GONG-E891 */
 export function readScripts(
   list: string,
-  flags: Pick<LoadFlags, 'define' | 'queryMode'>,
+  flags: LoadFlags,
   { system: { target }, seed }: RunPlan,
 ): ScriptLoad {
+  const ignored = DATA_FLAG_NAMES.find((name) => flags[name] !== undefined);
+  if (ignored !== undefined)
+    throw invalid(
+      `a script cannot be used with ${flagOfOption(ignored)}`,
+      'a script chooses its own statements, keys and values',
+      `remove ${flagOfOption(ignored)}; --define NAME=VALUE sets a variable of the script`,
+    );
   const protocol = target.sql?.protocol;
   if (protocol === undefined)
     throw invalid(
@@ -41,10 +50,15 @@ export function readScripts(
   const variables = [...new Map((flags.define ?? []).map(parseDefinition))];
   // The path of an existing file may contain commas.
   const listed = existsSync(splitWeight(list).text) ? [list] : list.split(',');
+  const details = [`${queryMode} query mode`, ...variables.map((pair) => pair.join('='))];
   const entries = nameEntries(
-    listed.map(splitWeight).map(({ text: source, weight }) => {
-      return { name: path.parse(source).name, weight, source, text: readScript(source) };
-    }),
+    listed.map(splitWeight).map(({ text: file, weight }) => ({
+      name: path.parse(file).name,
+      weight,
+      source: `${file} (${details.join(', ')})`,
+      file,
+      text: readScript(file),
+    })),
   );
   const settings = { protocol, queryMode, variables };
   compileScripts(entries, settings);
@@ -52,6 +66,17 @@ export function readScripts(
   const work = entries.map(({ weight, text }) => [weight, text.replaceAll('\r\n', '\n')]);
   const digest = digestLoad([work, queryMode, variables.map(String).toSorted()]);
   return { type: 'script', entries, ...settings, digest, usesData: false, seed: String(seed) };
+}
+
+/** For a load without scripts. @throws UserError (`usage`, GONG-E891) */
+export function refuseScriptFlags(flags: LoadFlags): void {
+  const name = (['define', 'queryMode'] as const).find((one) => flags[one] !== undefined);
+  if (name === undefined) return;
+  throw invalid(
+    `${flagOfOption(name)} needs a pgbench script`,
+    'the option applies only to files of --workload that end in .sql or .pgbench',
+    `pass a script such as --workload ./read.sql, or remove ${flagOfOption(name)}`,
+  );
 }
 
 function parseDefinition(text: string): readonly [string, string] {

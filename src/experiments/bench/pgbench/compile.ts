@@ -16,8 +16,7 @@ import { type ScriptItem, splitScript, type SqlItem } from './lexer.ts';
 import { Statement } from './statement.ts';
 
 export interface ScriptFile {
-  /** The path, for messages. */
-  readonly source: string;
+  readonly file: string;
   readonly text: string;
 }
 
@@ -35,7 +34,8 @@ interface Branch {
   target: number;
 }
 
-export type Step = { readonly line: number } & (
+/** `label` identifies the step in errors, whose counts ignore numbers such as that of a line. */
+export type Step = { readonly label: string } & (
   | { readonly type: 'sql'; readonly statement: Statement; readonly gsetPrefix?: string }
   | { readonly type: 'set'; readonly slot: number; readonly value: Expression }
   | { readonly type: 'sleep'; readonly amount: Expression; readonly unitNs: number }
@@ -55,6 +55,7 @@ const SET_PATTERN = new RegExp(String.raw`^(${VARIABLE_NAME})\s+(.*)$`, 's');
 const SLEEP_PATTERN = new RegExp(String.raw`^(\d+|:${VARIABLE_NAME})\s*(us|ms|s)?$`, 'i');
 const PREFIX_PATTERN = new RegExp(`^(?:${VARIABLE_NAME})?$`);
 const SLEEP_UNITS_NS: Readonly<Record<string, number>> = { us: 1e3, ms: 1e6 };
+const LABEL_LENGTH_MAX = 40;
 const SUPPORTED = String.raw`Gong runs SQL statements and pgbench's \set, \gset, \if, \elif, \else, \endif and \sleep`;
 
 /** @throws UserError (`usage`, GONG-E890) that names the construct, its file and its line */
@@ -62,8 +63,8 @@ export function compileScripts(
   files: readonly ScriptFile[],
   settings: ScriptSettings,
 ): CompiledScripts {
-  const split = files.map(({ source, text }) => ({
-    source,
+  const split = files.map(({ file, text }) => ({
+    file,
     items: [...splitScript(text, settings.protocol)],
   }));
   const variables = new VariableTable(
@@ -71,8 +72,8 @@ export function compileScripts(
     settings,
   );
   return {
-    scripts: split.map(({ source, items }) =>
-      new ScriptCompiler(source, variables, settings).compile(items),
+    scripts: split.map(({ file, items }) =>
+      new ScriptCompiler(file, variables, settings).compile(items),
     ),
     slots: variables.slots,
   };
@@ -112,7 +113,7 @@ class VariableTable {
 }
 
 class ScriptCompiler {
-  readonly #source: string;
+  readonly #file: string;
   readonly #variables: VariableTable;
   readonly #settings: ScriptSettings;
   readonly #steps: Step[] = [];
@@ -120,8 +121,8 @@ class ScriptCompiler {
   readonly #blocks: { line: number; skip: Branch | undefined; exits: Branch[] }[] = [];
   #line = 1;
 
-  constructor(source: string, variables: VariableTable, settings: ScriptSettings) {
-    this.#source = source;
+  constructor(file: string, variables: VariableTable, settings: ScriptSettings) {
+    this.#file = file;
     this.#variables = variables;
     this.#settings = settings;
   }
@@ -174,7 +175,8 @@ class ScriptCompiler {
         );
       return [{ name, offset, slot: this.#variables.findSlot(name), isRequired: !isSimple }];
     });
-    this.#steps.push({ type: 'sql', line: this.#line, statement: new Statement(text, uses) });
+    const label = text.replaceAll(/\s+/g, ' ').slice(0, LABEL_LENGTH_MAX);
+    this.#steps.push({ type: 'sql', label, statement: new Statement(text, uses) });
   }
 
   #addCommand({ name, rest, line }: Command, before: ScriptItem | undefined): void {
@@ -185,7 +187,7 @@ class ScriptCompiler {
       const [, variable, expression = ''] = SET_PATTERN.exec(rest) ?? [];
       if (variable === undefined) throw malformed(' NAME EXPRESSION');
       const [slot, value] = [this.#variables.findSlot(variable), this.#compile(expression)];
-      this.#steps.push({ type: 'set', line, slot, value });
+      this.#steps.push({ type: 'set', label: `\\set ${variable}`, slot, value });
     } else if (command === 'sleep') {
       const [, amount, unit = ''] = SLEEP_PATTERN.exec(rest) ?? [];
       if (amount === undefined) throw malformed(' 10 ms, with an integer or a variable');
@@ -195,7 +197,7 @@ class ScriptCompiler {
           `\\sleep exceeds the time limit of a transaction, ${OPERATION_TIMEOUT_NS / SECOND} s`,
           'shorten the pause, or limit the load with --rate',
         );
-      this.#steps.push({ type: 'sleep', line, amount: this.#compile(amount), unitNs });
+      this.#steps.push({ type: 'sleep', label: '\\sleep', amount: this.#compile(amount), unitNs });
     } else if (command === 'gset') {
       const last = this.#steps.pop();
       if (before?.type !== 'sql' || last?.type !== 'sql')
@@ -230,7 +232,7 @@ class ScriptCompiler {
   }
 
   #addBranch(condition: Expression): Branch {
-    const branch = { type: 'branch' as const, line: this.#line, condition, target: 0 };
+    const branch = { type: 'branch' as const, label: '\\if', condition, target: 0 };
     this.#steps.push(branch);
     return branch;
   }
@@ -253,7 +255,7 @@ class ScriptCompiler {
   }
 
   #refuse(problem: string, fix: string): UserError {
-    const what = `${this.#source}, line ${this.#line}: ${problem}`;
+    const what = `${this.#file}, line ${this.#line}: ${problem}`;
     return usageError({ code: 'GONG-E890', what, why: SUPPORTED, fix });
   }
 }

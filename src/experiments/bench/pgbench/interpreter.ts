@@ -1,5 +1,9 @@
 /** Runs compiled pgbench scripts for one client. */
-import type { QueryMode, StatementResult, StatementSender } from '../../../contracts/sql-session.ts';
+import type {
+  QueryMode,
+  StatementResult,
+  StatementSender,
+} from '../../../contracts/sql-session.ts';
 import { assertNever } from '../../../lib/assert.ts';
 import type { Step } from './compile.ts';
 import type { Scope } from './expression.ts';
@@ -16,7 +20,7 @@ export interface ScriptClient extends Scope {
 /**
  * Performs one pass through a script, which pgbench calls a transaction.
  *
- * @throws the error of a statement, or an error of the script itself with its line
+ * @throws the error of a statement, or an error of the script itself
  */
 export async function runScript(
   steps: readonly Step[],
@@ -56,7 +60,7 @@ export async function runScript(
       }
     } catch (error) {
       if (!(error instanceof EvaluationError)) throw error;
-      throw new Error(`line ${step.line}: ${error.message}`, { cause: error });
+      throw new Error(`${error.message} (${step.label})`, { cause: error });
     }
   }
   if (sender.isInTransaction) throw new Error('the script ends in an open transaction');

@@ -24,7 +24,12 @@ export interface SqlItem {
 
 export type ScriptItem =
   | SqlItem
-  | { readonly type: 'command'; readonly line: number; readonly name: string; readonly rest: string }
+  | {
+      readonly type: 'command';
+      readonly line: number;
+      readonly name: string;
+      readonly rest: string;
+    }
   /** A quote or a comment that has no end. */
   | { readonly type: 'unclosed'; readonly line: number; readonly opening: string };
 

@@ -30,7 +30,7 @@ function startClient(texts: readonly string[], { result, worker = '', ...setting
       ),
     [Symbol.dispose]() {},
   };
-  const entries = texts.map((text) => ({ name: 'a', weight: 1, source: 'a.sql', text }));
+  const entries = texts.map((text) => ({ name: 'a', weight: 1, source: '', file: 'a.sql', text }));
   const client = prepareScriptClients(
     {
       ...{ type: 'script', entries, digest: '', usesData: false, seed: '1' },
@@ -73,10 +73,13 @@ describe('statements', () => {
   });
 
   test.each(['extended', 'prepared'] as const)('the mode %s sends parameters', async (mode) => {
-    const { perform, sent } = startClient(["\\set n null\na :v, :n::int, b[1:y], ':y' /* :v */, :v"], {
-      queryMode: mode,
-      variables: [['v', "it's"]],
-    });
+    const { perform, sent } = startClient(
+      ["\\set n null\na :v, :n::int, b[1:y], ':y' /* :v */, :v"],
+      {
+        queryMode: mode,
+        variables: [['v', "it's"]],
+      },
+    );
     await perform();
     const text = "a $1, $2::int, b[1:y], ':y' /* :v */, $3";
     expect(sent).toMatchObject([{ text, mode, parameters: ["it's", null, "it's"] }]);
@@ -109,7 +112,10 @@ describe('variables', () => {
     const result = { columns: ['id', 'name', 'none'], rows: [['007', 'Ann', null]] };
     const scripts = ['SELECT * \\gset p_', "\\set next :p_id + 1\nb :p_id :next ':p_name:p_none'"];
     const { perform, texts } = startClient(scripts, { result });
-    expect(await perform(1)).toEqual({ type: 'fail', error: 'line 1: the variable p_id is not set' });
+    expect(await perform(1)).toEqual({
+      type: 'fail',
+      error: 'the variable p_id is not set (\\set next)',
+    });
     await perform(0);
     await perform(1);
     expect(texts()).toEqual(['SELECT *', "b 007 8 'Ann'"]);
@@ -146,9 +152,9 @@ describe('variables', () => {
 });
 
 test.each([
-  ['a;\n\\set x 1 / 0\nb;', [], 'line 2: division by zero'],
-  ['a \\gset\nb;', [], 'line 1: \\gset got no row'],
-  ['a \\gset\nb;', [['1'], ['2']], 'line 1: \\gset got several rows'],
+  ['a;\n\\set x 1 / 0\nb;', [], 'division by zero (\\set x)'],
+  ['a \\gset\nb;', [], '\\gset got no row (a)'],
+  ['a \\gset\nb;', [['1'], ['2']], '\\gset got several rows (a)'],
   ['BEGIN;', [], 'the script ends in an open transaction'],
 ])('%j fails at its first error', async (script, rows, error) => {
   const { perform, sent } = startClient([script], { result: { columns: ['x'], rows } });

@@ -5,7 +5,9 @@ import { defined } from '../../../lib/assert.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
 import {
+  type OpenOwnSession,
   type OwnEntry,
+  type OwnLoadContext,
   type OwnLoadOf,
   type OwnSession,
   SUCCESS,
@@ -29,6 +31,15 @@ const SCALE_QUERY = {
 } as const;
 /** Node.js shortens a longer timer to a millisecond. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
+
+export function createScriptSessions(
+  load: ScriptLoad,
+  { system, seed }: OwnLoadContext,
+): OpenOwnSession {
+  const sql = defined(system.target.sql, 'the target has no SQL sessions');
+  const startClient = prepareScriptClients(load, makeRandom(seed).fork('scripts'));
+  return (url, client) => startClient(sql.openSession(url, system.explicitSettings), client);
+}
 
 /**
  * Returns a function that starts one client of the scripts in an SQL session.
@@ -74,10 +85,11 @@ export function prepareScriptClients(
       variables[slot] = Number(result?.rows[0]?.[0]);
       presets.set('scale', variables[slot]);
     };
-    const passes = scripts.map((steps) => (sender: StatementSender) =>
-      scaleSlot === undefined || variables[scaleSlot] !== undefined
-        ? runScript(steps, client, sender)
-        : readScale(sender, scaleSlot).then(() => runScript(steps, client, sender)),
+    const passes = scripts.map(
+      (steps) => (sender: StatementSender) =>
+        scaleSlot === undefined || variables[scaleSlot] !== undefined
+          ? runScript(steps, client, sender)
+          : readScale(sender, scaleSlot).then(() => runScript(steps, client, sender)),
     );
     const endSleep = (): void => {
       sleeping?.abort();

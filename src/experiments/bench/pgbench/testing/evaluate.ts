@@ -19,7 +19,8 @@ export function describeResult(text: string, variables?: Readonly<Record<string,
   try {
     const value = createEvaluator(text, variables)();
     if (value === null) return 'null';
-    const type = value instanceof Double ? 'double' : typeof value === 'boolean' ? 'boolean' : 'int';
+    const type =
+      value instanceof Double ? 'double' : typeof value === 'boolean' ? 'boolean' : 'int';
     return `${type} ${formatVariable(value)}`;
   } catch (error) {
     if (error instanceof EvaluationError) return 'error';
