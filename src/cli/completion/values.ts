@@ -4,6 +4,7 @@ import { nemeses } from '../../../nemesis/index.ts';
 import { namedWorkloads } from '../../../workloads/index.ts';
 import { KEY_DISTRIBUTIONS } from '../../experiments/bench/load/keys.ts';
 import { YCSB_WORKLOADS } from '../../experiments/bench/load/mix.ts';
+import { QUERY_MODES } from '../../experiments/bench/pgbench/compile.ts';
 import { RECIPES } from '../../clusters/docker/images/recipes.ts';
 import { READ_ROUTING_MODES } from '../../harness/interpreter/placement.ts';
 import { SIMULATED_WORKLOADS } from '../../sim/search/workloads.ts';
@@ -74,6 +75,7 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
       ['bench', 'compare', 'sweep'].flatMap((command) => [
         [`${command} --operations`, operations],
         [`${command} --distribution`, KEY_DISTRIBUTIONS],
+        [`${command} --query-mode`, QUERY_MODES],
       ]),
     ),
     'bench --set': settings

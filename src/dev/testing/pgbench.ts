@@ -20,3 +20,10 @@ export async function runPgbench(url: string, args: readonly string[]): Promise<
   });
   return stdout + stderr;
 }
+
+/** Returns a built-in script as pgbench prints it. */
+export async function showPgbenchScript(name: string): Promise<string> {
+  const { file, env } = findPgbench();
+  const { stdout, stderr } = await promisify(execFile)(file, [`--show-script=${name}`], { env });
+  return stdout + stderr;
+}

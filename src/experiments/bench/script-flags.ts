@@ -2,7 +2,6 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { PlainText } from '../../../checker/index.ts';
-import type { QueryMode } from '../../contracts/sql-session.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { flagOfOption } from '../../lib/options/command-line.ts';
 import { formatSize } from '../../lib/size.ts';
@@ -11,11 +10,10 @@ import { requireOneOf } from '../../plan/flags/flag-values.ts';
 import type { RunPlan } from '../../plan/run-plan.ts';
 import type { LoadFlags } from './load-flags.ts';
 import { digestLoad, nameEntries, splitWeight } from './own-entries.ts';
-import { compileScripts } from './pgbench/compile.ts';
+import { compileScripts, QUERY_MODES } from './pgbench/compile.ts';
 import { VARIABLE_NAME } from './pgbench/expression.ts';
 import type { ScriptLoad } from './pgbench/sessions.ts';
 
-const QUERY_MODES: readonly QueryMode[] = ['simple', 'extended', 'prepared'];
 const DEFINITION_PATTERN = new RegExp(`^(${VARIABLE_NAME})=(.*)$`, 's');
 const DATA_FLAG_NAMES = ['operations', 'keys', 'distribution', 'valueSize'] as const;
 const SCRIPT_BYTES_MAX = 2 ** 20;

@@ -15,6 +15,8 @@ import {
 import { type ScriptItem, splitScript, type SqlItem } from './lexer.ts';
 import { Statement } from './statement.ts';
 
+export const QUERY_MODES: readonly QueryMode[] = ['simple', 'extended', 'prepared'];
+
 export interface ScriptFile {
   readonly file: string;
   readonly text: string;
