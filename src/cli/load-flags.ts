@@ -43,6 +43,10 @@ export function addLoadFlags(command: Command, scope: 'bench' | 'series'): Comma
       '--workers <n>',
       'processes that share the connections and the rate (default: as the cores allow; 1 for a target file or driver)',
     )
+    .option(
+      '--init <script>',
+      "prepare each new store with a .sql file or a command, such as 'pgbench -i'",
+    )
     .option('--all-nodes', 'spread the connections over all nodes instead of using the leader')
     .option(
       '--max-error-rate <percent>',

@@ -7,6 +7,7 @@ export interface HelperCommand {
   readonly args: readonly string[];
   /** Receives standard output and error. */
   readonly logFile: string;
+  readonly env?: NodeJS.ProcessEnv | undefined;
 }
 
 /** The part of `ChildProcess` that the client of a helper needs. */
@@ -21,11 +22,15 @@ export interface HelperProcess {
   kill(signal: 'SIGKILL'): boolean;
 }
 
-export function spawnHelper({ args, logFile }: HelperCommand): ChildProcess {
+export function spawnHelper({ args, logFile, env }: HelperCommand): ChildProcess {
   const log = openSync(logFile, 'a');
   try {
     // A detached session keeps Ctrl-C from reaching the helper and its children.
-    return spawn(process.execPath, args, { detached: true, stdio: ['ignore', log, log, 'ipc'] });
+    return spawn(process.execPath, args, {
+      env,
+      detached: true,
+      stdio: ['ignore', log, log, 'ipc'],
+    });
   } finally {
     closeSync(log);
   }

@@ -16,7 +16,7 @@ export interface ServerDefinition {
 
 /**
  * A command such as a migration tool. `{url}`, `{host}` and `{port}` in `args` and `env` stand for the
- * server, and the variable `DATABASE_URL` defaults to `{url}`.
+ * server. `DATABASE_URL` and the variables of the store's own clients, such as `PGHOST`, name it too.
  */
 export interface ServerCommand {
   readonly command: string;
@@ -39,12 +39,32 @@ export type ServerAddresses<Server extends string> = string extends Server
     { readonly uses?: any }
   : { readonly uses: Readonly<Record<Server, ServerAddress>> };
 
-/** The members of a built-in target that a service needs. */
+/** The variables that lead the store's own clients to a server. */
+export interface ClientEnvironment {
+  /** The values may have the placeholders of `ServerCommand`. */
+  readonly variables: Readonly<Record<string, string>>;
+  /** Matches the inherited variables that would lead elsewhere. */
+  readonly hidden: RegExp;
+  /** A command with this flag gets none of the `variables`. */
+  readonly replacingFlag?: string;
+}
+
+/** The members of a built-in target that a service and `--init` need. */
 export interface ServerAccess {
   /** @param address - `HOST:PORT` */
   formatUrl(address: string): string;
   /** Runs the script of `ServerDefinition.init`, and rejects with the server's error. */
   runScript?(url: string, script: string, timeoutNs: number): Promise<void>;
+  readonly clientEnvironment?: ClientEnvironment | undefined;
+  /** Returns a function that tells whether a node has all writes that the primary has committed by now. */
+  markWrites?(primary: string, timeoutNs: number): Promise<(url: string) => Promise<boolean>>;
+  /** True if a URL would not follow a failover, so that a service cannot name the target in `uses`. */
+  readonly hasMovingPrimary?: boolean;
+}
+
+export interface AimedCommand extends ServerCommand {
+  /** See `ClientEnvironment.hidden`. */
+  readonly hidden?: RegExp | undefined;
 }
 
 export interface UsedServer {
@@ -80,7 +100,7 @@ export interface StartedServers {
   url(node: NodeId): string;
   isRunning(node: NodeId): boolean;
   /** Rejects unless the command exits with 0 before `signal` aborts. Its output goes to `logs/<name>.log`. */
-  runCommand(name: string, command: ServerCommand, signal: AbortSignal): Promise<void>;
+  runCommand(name: string, command: AimedCommand, signal: AbortSignal): Promise<void>;
 }
 
 export function listServerNodes(servers: UsedServers | undefined): readonly NodeId[] {

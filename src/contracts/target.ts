@@ -585,7 +585,7 @@ export interface Target extends TargetTraits {
   readonly roles?: readonly ClusterRole[] | undefined;
   /** Present if the nodes are the instances of a service, for which Gong also starts servers. */
   readonly servers?: UsedServers;
-  /** Present if a target file can name this target in `uses`. */
+  /** Present if a target file can name this target in `uses`, or if `--init` knows its clients. */
   readonly asServer?: ServerAccess;
   /** Present if a benchmark can run the user's own SQL. */
   readonly sql?: SqlAccess;

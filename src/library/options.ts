@@ -40,6 +40,7 @@ type LoadOptions = Optional<{
   allNodes: boolean;
   knee: string;
   maxErrorRate: string;
+  init: string;
 }>;
 
 /** The flags of `gong bench`, in camel case. */

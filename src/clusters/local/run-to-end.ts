@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { nodeId } from '../../contracts/names.ts';
-import type { ServerCommand } from '../../contracts/servers.ts';
+import type { AimedCommand } from '../../contracts/servers.ts';
 import { unlessAborted } from '../../lib/unless-aborted.ts';
 import type { NodeProcessEvent } from './protocol.ts';
 import { SupervisorClient } from './supervisor-client.ts';
@@ -11,7 +11,7 @@ import { SupervisorClient } from './supervisor-client.ts';
  */
 export async function runToEnd(
   name: string,
-  { args = [], env = {}, ...command }: ServerCommand,
+  { args = [], env = {}, hidden, ...command }: AimedCommand,
   logDir: string,
   signal: AbortSignal,
 ): Promise<void> {
@@ -19,6 +19,7 @@ export async function runToEnd(
   await using supervisor = await SupervisorClient.start({
     logFile: path.join(logDir, 'supervisor.log'),
     removeOnExit: [],
+    env: Object.fromEntries(Object.entries(process.env).filter(([one]) => !hidden?.test(one))),
     onNodeEvent: (event) => event.type === 'exited' && ended.resolve(event),
   });
   const [spec, logFile] = [{ ...command, args, env }, path.join(logDir, `${name}.log`)];

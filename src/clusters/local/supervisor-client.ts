@@ -40,6 +40,8 @@ export interface SupervisorOptions {
   readonly logFile: string;
   /** Directories that the supervisor deletes if the harness dies. */
   readonly removeOnExit: readonly string[];
+  /** The environment that the nodes inherit; by default that of this process. */
+  readonly env?: NodeJS.ProcessEnv;
   /**
    * Called in order for each node start and exit. If the supervisor dies, its nodes are reported as
    * unexpected exits without a code or signal.
@@ -68,6 +70,7 @@ export class SupervisorClient implements AsyncDisposable {
     this.#child = spawnHelper({
       args: [program, ...options.removeOnExit],
       logFile: options.logFile,
+      env: options.env,
     });
     this.#child.on('message', (message) => {
       // The supervisor is the same version of Gong, so its messages need no validation.

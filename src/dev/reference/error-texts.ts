@@ -913,7 +913,7 @@ export const ERROR_TEXTS: ErrorTexts = {
     'use a single node for the server, and run on local processes',
   ],
   E961: [
-    'the script or command that an entry of uses names as init has failed',
+    'the script or command of --init, or of init in an entry of uses, has failed',
     'correct the script or command; it runs without superuser privileges in the server',
   ],
   E962: [
@@ -946,5 +946,10 @@ export const ERROR_TEXTS: ErrorTexts = {
     'a comparison has several mixes or several numbers of connections',
     'for example --operations read:80+update:20 --connections 32; repeat the command for another load',
   ],
+  E965: [
+    '--init names an unusable file, or the store is already running',
+    'correct or remove --init',
+  ],
+  E966: ['a replica did not receive the data of --init', "check the replica's log"],
   E970: ['this machine cannot trace nodes, which clock faults need', 'run gong doctor'],
 };

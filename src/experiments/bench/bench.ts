@@ -30,6 +30,7 @@ import type { BenchResultsAccumulator } from './load/matrix.ts';
 import { LOAD_VERSION } from './load/operations.ts';
 import { sumWrongReads } from './load/read-verifier.ts';
 import { checkSchedule } from './load/schedule.ts';
+import { BenchCluster } from './load/store.ts';
 import { runAllMeasurements } from './measure-all.ts';
 import { decideBenchResult } from './outcome.ts';
 import { type BenchReport, reportBench, saveEarlierRepetition } from './report.ts';
@@ -168,10 +169,16 @@ async function runRepetition(
     readyMs: 0,
   };
   const log = (text: string): void => sendNote(control, text);
-  const load = { paths, clock, log, measured };
+  const load = { paths, clock, log, measured, control };
   const hooks: RunHooks = {
     nemeses: new Map(),
     pausesProbes: config.isCounting,
+    async prepare(cluster, signal) {
+      if (config.init === undefined) return;
+      log('running --init\n');
+      const store = new BenchCluster(run.system.target, cluster, false);
+      await waitFor(control, 'running --init', config.init.run(store, paths.logsDir, signal));
+    },
     beside: (cluster, signal, current) =>
       runAllMeasurements({ ...load, config: { ...config, run: current } }, cluster, signal),
   };

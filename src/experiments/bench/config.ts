@@ -14,6 +14,7 @@ import type { Workload } from '../../contracts/workload.ts';
 import { isModulePath } from '../../lib/module-path.ts';
 import { parseShardFlags, type ShardFlags, type ShardSettings } from './shard-flags.ts';
 import { listMetricSubjects, parseBenchThresholds } from './thresholds.ts';
+import { type BenchInit, parseInitFlag } from './init.ts';
 import { parseWorkersFlag, type WorkerSettings } from './workers-flag.ts';
 import {
   type NamesIn,
@@ -59,6 +60,7 @@ export interface BenchConfig extends BenchLoad, ShardSettings, WorkerSettings {
   readonly measuresLag: boolean;
   /** Whether to repeat the load on a bare HTTP server (HTTP targets in a closed loop only). */
   readonly hasCeiling: boolean;
+  readonly init: BenchInit | undefined;
 }
 
 const DEFAULT_NODE_COUNT = '3';
@@ -77,6 +79,7 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   if (isCustom) refuseDataFlags(flags);
   const runFlags = await applyIsolation(toRunFlags(flags, module));
   const planned = await planSoleWorkload(runFlags, { purpose: 'benchmark' });
+  const init = parseInitFlag(flags.init, planned.system);
   const config = flags.dryRun === true ? planned : await adoptServerReportedSettings(planned);
   const [{ system, rules }, [{ workload }]] = [config, config.workloads];
   const load = parseLoad(flags, file, config);
@@ -109,6 +112,7 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     workload,
     workloadFile: isCustom ? workload.name : undefined,
     ...parseWorkersFlag(flags.workers, system),
+    init,
     repetitions,
     thresholds: parseBenchThresholds(flags.threshold ?? [], subjects),
     ...parseShardFlags(
@@ -180,5 +184,6 @@ export function benchSettingsForManifest(config: BenchConfig): Manifest['config'
     maxErrorRate: config.maxErrorRate,
     warmup: `${config.warmUpMs}ms`,
     allNodes: config.usesAllNodes,
+    ...(config.init && { init: config.init.text }),
   };
 }

@@ -30,6 +30,7 @@ export const LOAD_FLAG_NAMES = [
   'workers',
   'maxErrorRate',
   'allNodes',
+  'init',
 ] as const;
 
 export type LoadFlags = {

@@ -34,6 +34,8 @@ import {
 import { UserError } from '../../lib/user-error.ts';
 import { createQuotaGuard, fullStoreError } from '../guards/full-store.ts';
 import type { QuotaGuard } from '../guards/quota-guard.ts';
+import type { ExperimentControl } from '../control.ts';
+import { showLoadProgress } from './progress-lines.ts';
 import { formatProgressLine } from './text.ts';
 import { hasLaggingReplicas, probeVisibilityDuring } from './visibility-probe.ts';
 import { findValueBytesMax } from './load/values.ts';
@@ -55,6 +57,7 @@ export interface BenchLoadOptions {
   readonly paths: RunPaths;
   readonly clock: Clock;
   readonly log: (text: string) => void;
+  readonly control: ExperimentControl;
 }
 
 /**
@@ -89,7 +92,7 @@ interface GuardedLoadOptions extends BenchLoadOptions, Pick<GeneratorSetup, 'sha
 }
 
 async function loadAndMeasure(
-  { config, paths, clock, log, measured, guard, sharing }: GuardedLoadOptions,
+  { config, paths, clock, log, control, measured, guard, sharing }: GuardedLoadOptions,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
@@ -162,6 +165,7 @@ async function loadAndMeasure(
     ceilingUrl,
     leadInMs: MEASUREMENT_LEAD_IN_MS,
     knees,
+    showProgress: (load) => showLoadProgress(control, load),
     onInterval: (bound) => void (interval[bound] = clock.now()),
     onFigures(one) {
       figures.push(one);

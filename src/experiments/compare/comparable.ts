@@ -24,6 +24,7 @@ const LOAD_SETTING_KEYS = [
   'warmup',
   'allNodes',
   'workers',
+  'init',
 ] as const;
 
 /** A manifest lacks the options that were not set and have no default. Its `workload` holds settings. */

@@ -12,6 +12,7 @@ import type { MeasuredRun } from './comparison-report.ts';
 import {
   INTERRUPT_MESSAGE,
   createBenchControl,
+  createPairView,
   createRunView,
   type ProgressLabel,
   sendSeriesProgress,
@@ -43,7 +44,6 @@ import { removeStoredKeys } from '../remove-keys/remove-keys.ts';
 import { createTopologyPrinter, recordFootprint } from '../guards/footprint.ts';
 import { planSoleWorkload, type RunPlan, listPlanWarnings } from '../../plan/run-plan.ts';
 import type { RunPurpose } from '../../plan/purpose.ts';
-import { SILENT_VIEW } from '../run/view.ts';
 
 interface PlannedPairRun {
   /** 0 is the reference variant and 1 the candidate. */
@@ -212,8 +212,7 @@ export class SeriesRunner {
     } = first.template.config;
     const onPhase = (phase: string): void => sendSeriesProgress(this.control, label, phase);
     onPhase('starting the clusters');
-    // The phase of the pair replaces the progress of its runs.
-    const view = SILENT_VIEW;
+    const viewOf = createPairView(this.control, label);
     const members = createPairMembers({
       clock: systemClock(),
       random: makeRandom(first.seed).fork('turns'),
@@ -227,7 +226,8 @@ export class SeriesRunner {
       const { loadController, leave } = members[i];
       // A sweep runs its reference beside a second copy.
       const scope = `${run.variant}-${first.variant === second.variant ? i : 0}`;
-      return this.#performAndMeasure(run, 'pair', { view, loadController }, scope).finally(leave);
+      const hooks = { view: viewOf(i), loadController };
+      return this.#performAndMeasure(run, 'pair', hooks, scope).finally(leave);
     };
     const template = withSeparatePorts(second.template, first.template.config);
     const runs = await Promise.all([perform(first, 0), perform({ ...second, template }, 1)]);

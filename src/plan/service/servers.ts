@@ -11,7 +11,8 @@ import type { UnparsedSettingValues } from '../../targets/define-settings.ts';
 import { invalidPropertyError } from '../../targets/file/definition.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { findInCatalog, splitVersion, whyNotFetchable } from '../../targets/install/catalog.ts';
-import { loadInit, type ServerInit } from './init.ts';
+import type { ServerInit } from '../server-init.ts';
+import { loadInit } from './init.ts';
 
 const NODES_MAX = 9;
 
@@ -140,7 +141,8 @@ export function listServerTargets(): readonly string[] {
 }
 
 function isServerTarget(target: Target): boolean {
-  return target.asServer !== undefined && target.launch !== undefined;
+  const { asServer, launch } = target;
+  return asServer !== undefined && asServer.hasMovingPrimary !== true && launch !== undefined;
 }
 
 /** @throws UserError (`usage`): GONG-E143 for an invalid entry, GONG-E035 for a missing script */

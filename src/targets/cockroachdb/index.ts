@@ -1,4 +1,5 @@
 import type { Target } from '../../contracts/target.ts';
+import { makeCockroachEnvironment } from '../client-environment.ts';
 import { PG_COMPATIBLE_SYSTEM_BASE } from '../postgres/index.ts';
 import { COCKROACH_ISOLATION_QUERIES, requireIsolationLevel } from '../postgres/isolation.ts';
 import { REGISTER_MODELS } from '../sql/operations.ts';
@@ -41,6 +42,7 @@ export function makeCockroachTarget(): Target {
       await requireIsolationLevel(query, isolation, COCKROACH_ISOLATION_QUERIES);
       return {};
     },
+    clientEnvironment: makeCockroachEnvironment,
     isReplicated: hasDefaultReplicas,
     footprint: { findVolatileData: findTableInMemory },
     dataFiles: ['store/*.{sst,log}', 'store/MANIFEST-*'],

@@ -8,6 +8,7 @@ import type {
   Target,
 } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
+import { CONSUL_ENVIRONMENT } from '../client-environment.ts';
 import { Connection, type HttpExchangeResult } from '../http/connection.ts';
 import { requireProgram } from '../install/find.ts';
 import { tryParseJson } from '../responses.ts';
@@ -28,7 +29,10 @@ export function makeConsulTarget(): Target & LaunchableTarget {
   return {
     name: 'consul',
     acceptEndpoints: (urls) => acceptAddresses('consul', urls, { tlsScheme: 'https' }),
-    asServer: { formatUrl: (address) => `http://${address}` },
+    asServer: {
+      formatUrl: (address) => `http://${address}`,
+      clientEnvironment: CONSUL_ENVIRONMENT,
+    },
     standardPorts: { client: 8500, others: [53, 8300, 8301, 8302, 8400, 8502, 8503, 8600] },
     readModes: ['default', 'consistent', 'stale'],
     functions: ['read', 'write', 'cas', 'acquire', 'renew', 'release'],

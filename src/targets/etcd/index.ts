@@ -9,6 +9,7 @@ import type {
   ProbeFailure,
   Target,
 } from '../../contracts/target.ts';
+import { ETCD_ENVIRONMENT } from '../client-environment.ts';
 import { makeVersionProvider } from '../install/versions.ts';
 import { toStoreCall } from '../../raft/client/calls.ts';
 import { readMetric } from '../http/metrics.ts';
@@ -90,7 +91,7 @@ export function makeEtcdTarget(nodes: LaunchedNodeUrls = new LaunchedNodeUrls())
     name: 'etcd',
     acceptEndpoints: (urls) =>
       acceptAddresses('etcd', urls, { tlsScheme: 'https', loginFix: CREDENTIALS_HINT }),
-    asServer: { formatUrl: (address) => `http://${address}` },
+    asServer: { formatUrl: (address) => `http://${address}`, clientEnvironment: ETCD_ENVIRONMENT },
     standardPorts: { client: 2379, others: [2380, 2381] },
     readModes: ['linearizable', 'serializable'],
     functions: SUPPORTED_FUNCTIONS,

@@ -1,5 +1,6 @@
 /** Combines the nodes and the promise of a target file with the client of a built-in target. */
 import type { Client } from '../../contracts/client.ts';
+import type { ServerAccess } from '../../contracts/servers.ts';
 import type {
   BuiltInClient,
   BuiltInClientTargetDefinition,
@@ -44,6 +45,7 @@ export function addBuiltInClient(
   const base = source.makeTarget();
   requireSupportedMembers(file, definition, base);
   const { clientSettings = [], isolation, standardPorts, batchLoading, topology } = base;
+  const { sql, asServer } = base;
   const select = (settings: UnparsedSettingValues, isOfClient: boolean): UnparsedSettingValues =>
     Object.fromEntries(
       Object.entries(settings).filter(([name]) => clientSettings.includes(name) === isOfClient),
@@ -71,6 +73,10 @@ export function addBuiltInClient(
     ...(definition.probe === undefined
       ? { probe, reportsLaggingTerm: true }
       : source.probePreparesStore === true && { probe: probeAndPrepare(own, probe) }),
+    ...(sql && {
+      sql: { ...sql, openSession: (...args) => (configured.sql ?? sql).openSession(...args) },
+    }),
+    ...(asServer && { asServer: followServerAccess(() => configured.asServer ?? asServer) }),
     hasCustomClients: false,
     functions: definition.functions ?? base.functions,
     // A promise that ignores the read mode must not be applied to a weaker one.
@@ -118,6 +124,17 @@ export function addBuiltInClient(
       return { ...clients, [Symbol.asyncDispose]: () => attached.disposeAsync() };
     },
     connect: (...args) => addDefiniteErrors(configured.connect(...args), definiteErrors),
+  };
+}
+
+/** The login depends on settings that are known only later. The store may replicate in another way. */
+function followServerAccess(current: () => ServerAccess): ServerAccess {
+  return {
+    formatUrl: (address) => current().formatUrl(address),
+    get clientEnvironment() {
+      return current().clientEnvironment;
+    },
+    ...(current().runScript && { runScript: async (...args) => current().runScript?.(...args) }),
   };
 }
 

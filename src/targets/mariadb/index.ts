@@ -26,7 +26,7 @@ import { MYSQL_DRIVER_AND_DIALECT } from './wire.ts';
 import { deriveServerSettings, MARIADB_OPTION_RULES } from './options.ts';
 import { limitLossTo } from '../unsynced-weakness.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { MYSQL_REPLICATION } from './replication.ts';
+import { markGtidPosition, MYSQL_REPLICATION } from './replication.ts';
 
 /** See `SYNC_BINLOG_FLAGS` in `launch.ts`. */
 const UNSYNCED_COMMIT_WEAKNESS: Weakness = {
@@ -70,6 +70,7 @@ export function makeMariadbTarget(): Target {
     readVersion: (query) => readProductVersion(query, 'MariaDB'),
     dataFiles: ['data/ib*', 'data/gong/*.ibd', 'data/galera.cache'],
     launch: mariadbLaunchSpec,
+    markWrites: markGtidPosition,
     optionRules: MARIADB_OPTION_RULES,
     deriveSettings: deriveServerSettings,
     isDurable: (nodes, servers) =>

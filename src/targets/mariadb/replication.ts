@@ -1,6 +1,6 @@
 /** Reads the part that a MariaDB or MySQL server has in an asynchronous replication. */
 import type { ReplicationDialect, ReplicationState } from '../sql/replication.ts';
-import type { QueryFunction, QueryResult } from '../sql/wire.ts';
+import type { CatchUpCheck, QueryFunction, QueryResult } from '../sql/wire.ts';
 import { MYSQL_DRIVER_AND_DIALECT } from './wire.ts';
 
 const VARIABLES = [
@@ -124,4 +124,16 @@ async function tryQuery(query: QueryFunction, sql: string): Promise<QueryResult 
     if (UNSUPPORTED_ERRNOS.has(code) || DENIED_ERRNOS.has(code)) return undefined;
     throw error;
   }
+}
+
+/** Implements `SqlDatabaseDefinition.markWrites`, for Galera and for MariaDB's replicas. */
+export async function markGtidPosition(primary: QueryFunction): Promise<CatchUpCheck> {
+  const position = (await readPairs(primary, VARIABLES_SQL)).get('gtid_binlog_pos') ?? '';
+  return async (replica) => {
+    if ((await readPairs(replica, VARIABLES_SQL)).get('wsrep_on') !== 'ON')
+      return (await replica('SELECT MASTER_GTID_WAIT(?, 0)', [position])).value === '0';
+    // The start of a transaction then waits for everything that the cluster has committed.
+    for (const sql of ['SET SESSION wsrep_sync_wait = 1', 'BEGIN', 'COMMIT']) await replica(sql);
+    return true;
+  };
 }

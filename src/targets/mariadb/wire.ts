@@ -1,6 +1,7 @@
 import type { Duplex } from 'node:stream';
 import type { createConnection, SslOptions } from 'mysql2';
 import type { StatementResult } from '../../contracts/sql-session.ts';
+import { makeMysqlEnvironment } from '../client-environment.ts';
 import {
   type ErrorKind,
   type LoginFunction,
@@ -45,6 +46,7 @@ let driver: Promise<LoginFunction> | undefined;
 export const MYSQL_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
   scheme: 'mysql',
   passwordVariable: 'MYSQL_PWD',
+  clientEnvironment: makeMysqlEnvironment,
   urlSchemes: ['mysql', 'mariadb', 'mysql2'],
   tlsParameter: 'ssl-mode=REQUIRED',
   tlsFixes: MYSQL_TLS_FIXES,

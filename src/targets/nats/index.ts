@@ -5,6 +5,7 @@ import type {
   Target,
 } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
+import { NATS_ENVIRONMENT } from '../client-environment.ts';
 import { requireProgram } from '../install/find.ts';
 import { makeVersionProvider } from '../install/versions.ts';
 import { connectTo, SUPPORTED_MODELS } from './client.ts';
@@ -23,7 +24,7 @@ export function makeNatsTarget(): Target & LaunchableTarget {
   return {
     name: 'nats',
     acceptEndpoints: (urls) => acceptAddresses('nats', urls, { tlsScheme: 'tls' }),
-    asServer: { formatUrl: (address) => `nats://${address}` },
+    asServer: { formatUrl: (address) => `nats://${address}`, clientEnvironment: NATS_ENVIRONMENT },
     standardPorts: { client: 4222, others: [6222, 7222, 7422, 8222] },
     readModes: ['leader', 'direct'],
     // NATS's clients create a bucket with `allow_direct`, and then read from any replica.

@@ -19,7 +19,7 @@ import { listDisabledParameters, POSTGRES_OPTION_RULES } from './options.ts';
 import { isolationOnStandby, prepareCompatibleSession, preparePostgresSession } from './session.ts';
 import { limitLossTo } from '../unsynced-weakness.ts';
 import { parseDuration } from '../../lib/duration.ts';
-import { POSTGRES_REPLICATION } from './replication.ts';
+import { markWalPosition, POSTGRES_REPLICATION } from './replication.ts';
 
 /** The defaults shared by all systems that use PostgreSQL's protocol. */
 export const PG_COMPATIBLE_SYSTEM_BASE: Pick<
@@ -77,6 +77,7 @@ export function makePostgresTarget(): Target {
       return preparePostgresSession(query, isolation, { isLaunched, isPrimary });
     },
     replication: POSTGRES_REPLICATION,
+    markWrites: markWalPosition,
     readSettings: readDurabilitySettings,
     footprint: { findVolatileData: findUnloggedTable },
     answersAlone: ({ replication }, options) =>

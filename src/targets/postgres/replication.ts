@@ -2,7 +2,7 @@
 import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import type { ReplicationDialect, ReplicationState, SqlServer } from '../sql/replication.ts';
-import { KV_TABLE_NAME, type QueryFunction } from '../sql/wire.ts';
+import { type CatchUpCheck, KV_TABLE_NAME, type QueryFunction } from '../sql/wire.ts';
 import { PG_DRIVER_AND_DIALECT } from './wire.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 
@@ -249,4 +249,16 @@ async function readRows(query: QueryFunction, sql: string): Promise<readonly str
     if (UNSUPPORTED_PATTERN.test(code)) return [];
     throw error;
   }
+}
+
+/** Implements `SqlDatabaseDefinition.markWrites`. */
+export async function markWalPosition(primary: QueryFunction): Promise<CatchUpCheck> {
+  // Unlike the flushed position, this one includes asynchronous commits.
+  const { value: position = '0/0' } = await primary('SELECT pg_current_wal_insert_lsn()');
+  // A standby never reaches a position that follows the header of an empty page: 24 or 40 bytes.
+  const sql = `
+SELECT NOT pg_is_in_recovery() OR mark - pg_last_wal_replay_lsn() <=
+  CASE WHEN (mark - '0/0') % 8192 IN (24, 40) THEN (mark - '0/0') % 8192 ELSE 0 END
+FROM (SELECT ?::pg_lsn AS mark) marked`;
+  return async (replica) => (await replica(sql, [position])).value === 't';
 }

@@ -1,6 +1,7 @@
 import type { Client } from 'pg';
 import type { StatementResult } from '../../contracts/sql-session.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
+import { makePostgresEnvironment } from '../client-environment.ts';
 import {
   type ErrorKind,
   type LoginCredentials,
@@ -46,6 +47,7 @@ let driver: Promise<LoginFunction> | undefined;
 export const PG_DRIVER_AND_DIALECT: SqlDriverAndDialect = {
   scheme: 'postgres',
   passwordVariable: 'PGPASSWORD',
+  clientEnvironment: makePostgresEnvironment,
   urlSchemes: ['postgres', 'postgresql', 'cockroachdb'],
   tlsParameter: 'sslmode=require',
   tlsFixes: POSTGRES_TLS_FIXES,

@@ -4,6 +4,7 @@ import type {
   LaunchSpec,
   Target,
 } from '../../contracts/target.ts';
+import { REDIS_ENVIRONMENT } from '../client-environment.ts';
 import { makeVersionProvider } from '../install/versions.ts';
 import { connectTo } from './client.ts';
 import { SUPPORTED_FUNCTIONS } from './commands.ts';
@@ -52,7 +53,10 @@ export function makeRedisTarget(
     name: flavor,
     standardPorts: { client: 6379, others: [16_379] },
     arrangeServices: (...stack) => arrangeRedisServices(flavor, ...stack),
-    asServer: { formatUrl: (address) => `redis://${address}` },
+    asServer: {
+      formatUrl: (address) => `redis://${address}`,
+      clientEnvironment: REDIS_ENVIRONMENT,
+    },
     readModes: ['any', 'primary'],
     functions: SUPPORTED_FUNCTIONS,
     // An MSET blocks the other clients of the server, so it must stay short.

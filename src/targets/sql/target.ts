@@ -32,7 +32,13 @@ import {
 } from './settings.ts';
 import { Table } from './table.ts';
 import { openUserSession } from './user-session.ts';
-import { KV_TABLE_NAME, type QueryFunction, type SessionSetup } from './wire.ts';
+import {
+  type CatchUpCheck,
+  KV_TABLE_NAME,
+  type QueryFunction,
+  type SessionSetup,
+  type SqlDriverAndDialect,
+} from './wire.ts';
 import type { ServerOptions } from '../server-options.ts';
 import type { ReplicationDialect } from './replication.ts';
 import { PEER_TOPOLOGY, ReplicatedTopology } from './topology.ts';
@@ -122,6 +128,10 @@ export interface SqlDatabaseDefinition extends SqlSettingsSpec {
   requireOneStore?(servers: readonly ServerSettings[]): void;
   /** Undefined if every server accepts writes. */
   readonly replication?: ReplicationDialect;
+  /** See `ServerAccess.markWrites`. Undefined if every server shows each commit at once. */
+  readonly markWrites?: (primary: QueryFunction) => Promise<CatchUpCheck>;
+  /** Replaces that of the protocol. */
+  readonly clientEnvironment?: SqlDriverAndDialect['clientEnvironment'];
   readonly footprint?: SqlFootprintTraits;
   /** See `Target.isReplicated`. */
   readonly isReplicated?: (query: QueryFunction, nodes: number) => Promise<boolean>;
@@ -159,7 +169,7 @@ export function makeSqlTarget(
   isUserConfigured = false,
 ): Target {
   const { name, wire, portDefault, launch, launchInContainer, isReplicated } = system;
-  const { unconfiguredReadMode } = system;
+  const { unconfiguredReadMode, markWrites } = system;
   const parser = makeSqlSettingsParser(system);
   const config = parser.parse(settings);
   const isLaunched = endpoints === undefined && !isUserConfigured;
@@ -198,6 +208,14 @@ export function makeSqlTarget(
     standardPorts: { client: portDefault, others: system.otherPorts },
     asServer: {
       formatUrl: (address) => `${wire.scheme}://${config.user}@${address}/${config.database}`,
+      clientEnvironment: (system.clientEnvironment ?? wire.clientEnvironment)({
+        ...config,
+        isLaunched,
+      }),
+      async markWrites(primary, timeoutNs) {
+        const check = markWrites && (await withSession(primary, timeoutNs, markWrites));
+        return async (url) => check === undefined || withSession(url, timeoutNs, check);
+      },
       async runScript(url, script, timeoutNs) {
         const options = connectionOptions(url);
         using connection = new Connection({

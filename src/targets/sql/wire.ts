@@ -1,5 +1,7 @@
 import type { Socket } from 'node:net';
+import type { ClientEnvironment } from '../../contracts/servers.ts';
 import type { SqlAccess, StatementResult, StatementSender } from '../../contracts/sql-session.ts';
+import type { SqlLogin } from '../client-environment.ts';
 import type { TlsFixes, TlsSetup } from '../endpoints/tls.ts';
 import type { EndpointUrl } from '../endpoints/url.ts';
 
@@ -63,6 +65,9 @@ export interface LoggedInSession {
 /** Sends one statement without retrying. Rejects with the driver's error. */
 export type QueryFunction = (sql: string, parameters?: readonly string[]) => Promise<QueryResult>;
 
+/** Returns whether the server of a session has applied certain writes of its primary. */
+export type CatchUpCheck = (replica: QueryFunction) => Promise<boolean>;
+
 export interface SessionSetup {
   readonly login: LoginCredentials;
   /** Sets up each new session. */
@@ -92,6 +97,7 @@ export interface SqlDriverAndDialect {
   readonly scheme: SqlAccess['protocol'];
   /** The environment variable that holds the password. */
   readonly passwordVariable: string;
+  readonly clientEnvironment: (login: SqlLogin) => ClientEnvironment;
   /** The schemes of the URLs that `readUrl` understands. */
   readonly urlSchemes: readonly string[];
   /** The parameter of a URL that requires TLS, with its value. */

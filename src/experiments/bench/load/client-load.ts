@@ -91,6 +91,7 @@ export async function generateClientLoad(options: ClientLoadOptions): Promise<Lo
   );
   const interval: MeasuredInterval = {
     planInterval: (...plan) => ledger.planInterval(...plan),
+    takeProgressSample: () => ledger.takeProgressSample(),
     endInterval(isEarly) {
       ledger.endInterval(isEarly);
       if (schedule === undefined) stop.abort();

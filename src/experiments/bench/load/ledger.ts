@@ -1,5 +1,6 @@
 import { assert } from '../../../lib/assert.ts';
 import type { LoadTiming, MeasuredInterval } from './load-timing.ts';
+import { PROGRESS_INTERVAL_MS, ProgressRecorder, type ProgressSample } from './progress.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
 import {
@@ -42,6 +43,7 @@ export interface LoadResult {
  */
 export class LoadOutcomeRecorder implements MeasuredInterval {
   readonly #latency = new LatencyHistogram();
+  readonly #progress = new ProgressRecorder();
   readonly #leadIn: OperationCounter;
   readonly #series: LoadSeriesRecorder;
   /** The start of the measured interval, as a Unix time and on the clock of `performance.now`. */
@@ -84,6 +86,12 @@ export class LoadOutcomeRecorder implements MeasuredInterval {
     if (isEarly) this.#lengthMs = Math.max(0, Math.min(this.#lengthMs, this.#elapsedMs()));
   }
 
+  takeProgressSample(): ProgressSample | undefined {
+    const elapsedMs = this.#elapsedMs();
+    const isEnding = elapsedMs > this.#lengthMs - PROGRESS_INTERVAL_MS / 2;
+    return isEnding ? undefined : this.#progress.takeSample(elapsedMs);
+  }
+
   recordSent(): void {
     this.#sent += 1;
     this.#inFlight += 1;
@@ -96,6 +104,7 @@ export class LoadOutcomeRecorder implements MeasuredInterval {
     if (elapsedMs < this.#lengthMs) this.#completed += 1;
     this.#series.recordSuccess(latencyNs);
     this.#latency.record(latencyNs);
+    this.#progress.recordSuccess(latencyNs);
     this.#waitedNs += latencyNs;
   }
 
@@ -103,6 +112,7 @@ export class LoadOutcomeRecorder implements MeasuredInterval {
   recordError(message: string, waitedNs: number): void {
     if (this.#recordCompletion() < 0) return this.#leadIn.recordError(message, waitedNs);
     this.#series.counter.recordError(message, waitedNs);
+    this.#progress.recordError();
     this.#waitedNs += waitedNs;
     if (waitedNs >= SLOW_ERROR_THRESHOLD_NS) this.#slowErrorNs += waitedNs;
   }

@@ -81,6 +81,7 @@ async function perform(request: LoadRequest): Promise<EncodedResult | undefined>
         signal: stopped.signal,
         begin: () => notifyParentAndWait('begin'),
         end: () => notifyParentAndWait('end'),
+        onProgress: (sample) => send({ type: 'progress', sample }),
       });
       const escaped = config && findUncaughtError(config);
       if (escaped !== undefined) throw escaped;

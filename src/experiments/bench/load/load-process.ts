@@ -86,7 +86,7 @@ export class LoadProcess implements LoadWorker, AsyncDisposable {
 
   async #request(
     request: LoadRequest,
-    callbacks: Pick<LoadTiming, 'begin' | 'end' | 'signal'> = {},
+    callbacks: Pick<LoadTiming, 'begin' | 'end' | 'onProgress' | 'signal'> = {},
   ): Promise<EncodedResult | undefined> {
     const { signal } = callbacks;
     const response = Promise.withResolvers<EncodedResult | undefined>();
@@ -100,6 +100,7 @@ export class LoadProcess implements LoadWorker, AsyncDisposable {
     const onMessage = (message: LoadProcessMessage): void => {
       missed = 0;
       if (message.type === 'heartbeat') return;
+      if (message.type === 'progress') return callbacks.onProgress?.(message.sample);
       if (message.type === 'done') return response.resolve(message.result);
       if (message.type === 'failed') return response.reject(decodeError(message.error));
       Promise.resolve(callbacks[message.type]?.()).then(

@@ -3,6 +3,7 @@ import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
 import { UserError, type UserErrorOptions } from '../../../lib/user-error.ts';
 import type { GeneratorSetup, JobResult, LoadJob } from './generator.ts';
 import type { LoadTiming } from './load-timing.ts';
+import type { ProgressSample } from './progress.ts';
 import type { RunFlags } from '../../../lib/options/values.ts';
 import type { PlanRequest } from '../../../plan/inputs.ts';
 
@@ -33,6 +34,7 @@ export type LoadProcessMessage =
   | { readonly type: 'begin' | 'end' }
   /** The child's event loop is running. */
   | { readonly type: 'heartbeat' }
+  | { readonly type: 'progress'; readonly sample: ProgressSample }
   | { readonly type: 'done'; readonly result: EncodedResult | undefined }
   | { readonly type: 'failed'; readonly error: Error | UserErrorOptions };
 

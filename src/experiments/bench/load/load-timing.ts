@@ -1,4 +1,5 @@
 import { chooseSeriesStepMs } from '../../../analysis/statistics/load-series.ts';
+import { PROGRESS_INTERVAL_MS, type ProgressSample } from './progress.ts';
 
 /** The timing of a load: a lead-in for connections and JIT, then the measured interval. */
 export interface LoadTiming {
@@ -10,6 +11,8 @@ export interface LoadTiming {
   /** Called just before and after the measured interval, to read clocks and counters. */
   readonly begin?: () => void | Promise<void>;
   readonly end?: () => void | Promise<void>;
+  /** Called every second of the measured interval. */
+  readonly onProgress?: ((sample: ProgressSample) => void) | undefined;
   /** How long one operation may take. The default is `OPERATION_TIMEOUT_NS`. */
   readonly timeoutNs?: number;
   /** Ends the load early. The results so far remain valid. */
@@ -21,18 +24,29 @@ export interface MeasuredInterval {
   /** @param delayMs - the time until `startMs`, which is a Unix time */
   planInterval(startMs: number, lengthMs: number, delayMs: number): void;
   endInterval(isEarly: boolean): void;
+  /** Returns undefined at the end of the measured interval, whose result follows. */
+  takeProgressSample(): ProgressSample | undefined;
 }
 
 /** Waits through the lead-in and the measured interval. */
 export async function runMeasuredInterval(
-  { leadInMs, measuredMs, startAtMs, begin, end, signal }: LoadTiming,
+  { leadInMs, measuredMs, startAtMs, begin, end, onProgress, signal }: LoadTiming,
   interval: MeasuredInterval,
 ): Promise<void> {
+  const measureFor = async (ms: number): Promise<void> => {
+    using _progress =
+      onProgress &&
+      setInterval(() => {
+        const sample = interval.takeProgressSample();
+        if (sample !== undefined) onProgress(sample);
+      }, PROGRESS_INTERVAL_MS);
+    await sleepUnlessAborted(ms, signal);
+  };
   if (startAtMs === undefined) {
     await sleepUnlessAborted(leadInMs, signal);
     await begin?.();
     interval.planInterval(Date.now(), measuredMs, 0);
-    await sleepUnlessAborted(measuredMs, signal);
+    await measureFor(measuredMs);
   } else {
     // A late load still needs its lead-in. It skips whole steps, so that its series stays aligned.
     const [nowMs, stepMs] = [Date.now(), chooseSeriesStepMs(measuredMs)];
@@ -42,7 +56,7 @@ export async function runMeasuredInterval(
     interval.planInterval(startMs, Math.max(0, measuredMs - skippedMs), startMs - nowMs);
     await sleepUnlessAborted(startMs - nowMs, signal);
     await begin?.();
-    await sleepUnlessAborted(startAtMs + measuredMs - Date.now(), signal);
+    await measureFor(startAtMs + measuredMs - Date.now());
   }
   interval.endInterval(signal?.aborted === true);
   await end?.();

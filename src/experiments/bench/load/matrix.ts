@@ -81,7 +81,13 @@ async function findThroughputKnee(
 /** Runs each operation unmeasured, so that JIT compilation is done before the measurements. */
 async function warmUp(options: MatrixOptions): Promise<void> {
   const { operations, ratePerSecond, warmUpMs, signal } = options;
-  const uncounted = { ...options, leadInMs: 0, measuredMs: warmUpMs, onCounting: () => {} };
+  const uncounted = {
+    ...options,
+    leadInMs: 0,
+    measuredMs: warmUpMs,
+    onCounting: () => {},
+    isWarmUp: true,
+  };
   const connections = countWarmUpConnections(options.store.target, options.connections);
   for (const operation of operations) {
     if (signal.aborted) return;

@@ -8,6 +8,7 @@ import { type LoadTiming, sleepUnlessAborted } from './load-timing.ts';
 import { ResourceMeter } from './meter.ts';
 import type { BenchOperation } from './operations.ts';
 import type { WrongReads } from './read-verifier.ts';
+import type { LoadProgressView, ShownLoad } from './progress.ts';
 import type { LoadSchedule } from './schedule.ts';
 import type { BenchCluster } from './store.ts';
 import type { WorkerPool } from './workers.ts';
@@ -34,6 +35,8 @@ export interface MeasureOptions extends Pick<LoadTiming, 'leadInMs' | 'measuredM
   readonly onCounting: (isCounting: boolean) => void;
   /** Called at the start and end of each measured interval of the store. */
   readonly onInterval?: (bound: 'fromNs' | 'toNs') => void;
+  readonly showProgress?: (load: ShownLoad) => LoadProgressView;
+  readonly isWarmUp?: boolean;
 }
 
 /** The bare server is measured for this share of the time, because it varies less than a store. */
@@ -61,8 +64,11 @@ export async function measureCombination(
   const time = { leadInMs, measuredMs, signal, ...reserved };
   if (reserved !== undefined)
     await sleepUnlessAborted(reserved.startAtMs - reserved.leadInMs - Date.now(), signal);
+  const isWarmUp = options.isWarmUp === true;
+  using view = options.showProgress?.({ ...combination, measuredMs, isWarmUp });
   const seen = await pool.run(load, {
     ...time,
+    onProgress: view && ((sample) => view.show(sample)),
     begin() {
       options.onCounting(true);
       options.onInterval?.('fromNs');

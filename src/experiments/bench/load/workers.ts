@@ -5,6 +5,7 @@ import { sumCounts } from '../../../analysis/statistics/operation-counts.ts';
 import { defined } from '../../../lib/assert.ts';
 import type { JobResult, LoadJob, LoadWorker } from './generator.ts';
 import type { LoadTiming } from './load-timing.ts';
+import { sumWorkerProgress } from './progress.ts';
 import { sumWrongReads } from './read-verifier.ts';
 
 /** A whole load. Its connections and its rate are the totals of all workers. */
@@ -26,9 +27,11 @@ export class WorkerPool {
     const shares = this.#divide(load);
     const begin = createBarrier(shares.length, time.begin);
     const end = createBarrier(shares.length, time.end);
-    return sumResults(
-      await Promise.all(shares.map(({ worker, job }) => worker.run(job, { ...time, begin, end }))),
+    const report = time.onProgress && sumWorkerProgress(shares.length, time.onProgress);
+    const results = shares.map(({ worker, job }, i) =>
+      worker.run(job, { ...time, begin, end, onProgress: (sample) => report?.(i, sample) }),
     );
+    return sumResults(await Promise.all(results));
   }
 
   /** A worker's share of the rate is its share of the connections. */

@@ -21,7 +21,7 @@ import { patroniLaunchSpec } from './launch.ts';
 import { readPatroniSettings, TTL_CHOICES } from './server-settings.ts';
 import { PATRONI_VERSION_SETTING } from './starter.ts';
 import { warnOfIgnoredOptions } from '../../server-options.ts';
-import { POSTGRES_REPLICATION } from '../replication.ts';
+import { markWalPosition, POSTGRES_REPLICATION } from '../replication.ts';
 
 /**
  * Patroni needs a few seconds to record a new standby as synchronous, and cannot promote it before. So a standby
@@ -110,6 +110,7 @@ export function makePatroniTarget(): Target {
       ...(await readPatroniSettings(query)),
     }),
     replication: POSTGRES_REPLICATION,
+    markWrites: markWalPosition,
     // A promoted standby has no rows of unlogged tables.
     footprint: { findVolatileData: findUnloggedTable, losesDataInFailover: true },
     // Even a synchronous commit waits for only one standby, not for a majority.
@@ -132,10 +133,10 @@ export function makePatroniTarget(): Target {
   return adaptSqlTarget(target);
 }
 
-/** A service cannot name Patroni in `uses`, because its URL would not follow a failover. */
 function adaptSqlTarget(target: Target): Target {
-  const adapted = {
+  return {
     ...target,
+    ...(target.asServer && { asServer: { ...target.asServer, hasMovingPrimary: true } }),
     needsLinkProxies: true,
     needsLeader: (f, readMode) => f !== 'read' || readMode !== ANY_NODE_READ_MODE,
     promises(context) {
@@ -145,9 +146,7 @@ function adaptSqlTarget(target: Target): Target {
       return { ...promise, models: promise.models?.filter((one) => REGISTER_MODELS.includes(one)) };
     },
     withSettings: (...run) => adaptSqlTarget(target.withSettings?.(...run) ?? target),
-  } satisfies Target;
-  delete adapted.asServer;
-  return adapted;
+  };
 }
 
 /** The term is PostgreSQL's timeline, which grows with each promotion. */
