@@ -951,5 +951,13 @@ export const ERROR_TEXTS: ErrorTexts = {
     'correct or remove --init',
   ],
   E966: ['a replica did not receive the data of --init', "check the replica's log"],
+  E975: [
+    'a request of --request is invalid, or the weights of a load add up to 0',
+    "for example --request 'GET /users/{key}@9'",
+  ],
+  E976: [
+    'a header is invalid, shows a secret, or names an empty variable',
+    "for example --header 'Authorization: Bearer env:TOKEN'",
+  ],
   E970: ['this machine cannot trace nodes, which clock faults need', 'run gong doctor'],
 };
