@@ -35,6 +35,7 @@ export const LOAD_FLAG_NAMES = [
   'workers',
   'maxErrorRate',
   'allNodes',
+  'init',
 ] as const;
 
 type RepeatableFlag = 'request' | 'header' | 'define';
