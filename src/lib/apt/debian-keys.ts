@@ -5,7 +5,8 @@
  * - Debian 12: B8B8 0B5B 623E AB6A D877 5C45 B7C5 D7D6 3509 47F8, which also signs Debian 11
  * - Debian 13: 04B5 4C3C DCA7 9751 B16B C6B5 2256 29DF 75B1 88BD
  *
- * The text is the output of `gpg --armor --export-options export-minimal --export`.
+ * They expire in 2031 and 2035. The text is the output of
+ * `gpg --armor --export-options export-minimal --export`.
  */
 export const DEBIAN_ARCHIVE_KEYS = `-----BEGIN PGP PUBLIC KEY BLOCK-----
 

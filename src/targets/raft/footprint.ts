@@ -18,6 +18,7 @@ export const RAFT_FOOTPRINT: Footprint = {
         const result = await connection.sendAndReadResponse(request, timeoutNs);
         if (result.type !== 'answer') throw new Error(result.error);
         if (result.status === 200) return parseJsonObject(result.body) ?? {};
+        // Release 0.4.0 and earlier ones lack this request.
         if (result.status === 404) throw new Error('the node is too old to list its keys');
         throw new Error(`${result.status} ${result.body.trim().slice(0, 200)}`);
       });

@@ -26,6 +26,7 @@ export const ZOOKEEPER_FOOTPRINT: Footprint = {
     }),
 };
 
+/** One response has all names, so this can fail beyond about 400,000 children. */
 async function listChildPaths(send: SendRequest, path: string): Promise<readonly string[]> {
   const listed = await send(getChildrenRequest(path));
   const names = listed === 'NoNode' ? [] : unwrapOrThrowConflict(listed).content;

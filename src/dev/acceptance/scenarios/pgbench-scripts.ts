@@ -2,11 +2,13 @@ import { chmod, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { OperationCounts } from '../../../analysis/statistics/operation-counts.ts';
 import type { BenchJson } from '../../../experiments/bench/document.ts';
+import type { ComparisonDocument } from '../../../experiments/compare/document.ts';
 import { QUERY_MODES } from '../../../experiments/bench/pgbench/compile.ts';
 import { makeMariadbTarget } from '../../../targets/mariadb/index.ts';
 import { MYSQL_DRIVER_AND_DIALECT } from '../../../targets/mariadb/wire.ts';
 import { makePostgresTarget } from '../../../targets/postgres/index.ts';
 import { PG_DRIVER_AND_DIALECT } from '../../../targets/postgres/wire.ts';
+import { readCodeBlocks } from '../../testing/manual.ts';
 import { findPgbench, runPgbench, showPgbenchScript } from '../../testing/pgbench.ts';
 import { execute, launch, queryValue } from '../../testing/secured-servers.ts';
 import { createTempDirectory } from '../gong.ts';
@@ -48,8 +50,7 @@ async function createProject(stack: AsyncDisposableStack, { id, isShort }: Scena
     async bench(flags: string, exit = 0): Promise<Record<string, OperationCounts | undefined>> {
       const { figures, verdict } = await call<BenchJson>(`bench ${flags} ${load}`, exit);
       must(verdict === null, 'a script has a verdict');
-      const rows = Object.entries(figures[0]?.functions ?? {});
-      return Object.fromEntries(rows.map(([name, { counts }]) => [name, counts]));
+      return figures[0]?.functions ?? {};
     },
   };
 }
@@ -155,5 +156,28 @@ export const pgbenchTuning: Scenario = {
       (delay) => combinations.find(({ name }) => name.endsWith(`commit_delay=${delay}`))?.rank,
     );
     must(ranks.join() === '1,2,3', JSON.stringify(combinations));
+  },
+};
+
+export const ownQueriesGuide: Scenario = {
+  name: 'own-queries-guide',
+  promise: 'the commands of the guide to tuning a query work, and find that its rewrite is better',
+  needs: ['postgres'],
+  nightlyOnly: 'a system test plans the commands, and pgbench-scripts runs scripts',
+  async run(context) {
+    await using stack = new AsyncDisposableStack();
+    const { call, write } = await createProject(stack, context);
+    const blocks = readCodeBlocks('docs/guides/own-queries.md');
+    for (const { file, text } of blocks) if (file !== undefined) await write(file, text);
+    const [measure = '', compare = '', limit = ''] = blocks
+      .filter(({ language }) => language === 'sh')
+      .map(({ text }) => text.replaceAll(/^npx gong |\\\n/g, '').trim());
+    await call<BenchJson>(measure, 0);
+    const { primary, sentence } = await call<ComparisonDocument>(compare, 0);
+    context.note(sentence);
+    must(primary.answer === 'better', sentence);
+    // The limit of the guide depends on the speed of the machine.
+    const { exit, thresholds = [] } = await call<BenchJson>(limit);
+    must([0, 3].includes(exit) && thresholds.length === 1, `exit code ${exit}`);
   },
 };

@@ -159,8 +159,8 @@ export const PUBLISHED_BUGS: readonly PublishedBug[] = [
   },
 ];
 
-// No run has shown the stale reads of etcd#20418 either. This command provokes their precondition, a
-// repeated request for the read index:
+// No run has shown the stale reads of etcd#20418 either, although 3.4.23 and 3.5.16 have that bug.
+// This command provokes their precondition, a repeated request for the read index:
 // gong run --target etcd --cluster docker --set etcd.containerVersion=3.4 --nemesis pause --nodes 3 --duration 90s
 //   --nemesis-interval 4s --operation-timeout 10s --read-from follower --set workload.readShare=0.8
 export const UNREPRODUCED_BUGS: readonly UnreproducedBug[] = [
