@@ -30,6 +30,8 @@ export interface HuntOptions
     }> {}
 
 type LoadOptions = Optional<{
+  request: readonly string[];
+  header: readonly string[];
   operations: string;
   connections: Count;
   workers: Count;

@@ -1,10 +1,12 @@
 import {
   deriveFigures,
   describeMeasurement,
+  findMissShare,
   type LoadMeasurement,
 } from '../../analysis/statistics/load-measurement.ts';
 import { addCommonTime } from '../../analysis/statistics/load-series.ts';
 import { type OperationCounts, sumCounts } from '../../analysis/statistics/operation-counts.ts';
+import { formatPercent } from '../../lib/text.ts';
 import type { SanityCheckFailure } from '../../results/cluster-log.ts';
 
 export interface AddedShards {
@@ -12,7 +14,7 @@ export interface AddedShards {
   /** The measured operations that ended outside the time that all shards have in common. */
   readonly excluded: OperationCounts;
   readonly gateFailures: readonly SanityCheckFailure[];
-  /** One sentence for each measurement that a shard has shortened. */
+  /** One sentence for each measurement that a shard has shortened, or that has misses. */
   readonly notes: readonly string[];
 }
 
@@ -41,8 +43,13 @@ export function addShardMeasurements(shards: readonly (readonly LoadMeasurement[
       const values = parts.map(field);
       return values.every((value) => value !== null) ? values.reduce((a, b) => how(a, b)) : null;
     };
-    // The latencies by type have no time series.
-    const { latencyByType: _, functions: __, ...shared } = busiest;
+    // The latencies by type and the misses have no time series.
+    const { latencyByType: _, functions: __, misses: ___, ...shared } = busiest;
+    const missShare = Math.max(...parts.map(findMissShare));
+    if (missShare > 0)
+      notes.push(
+        `${name}: up to ${formatPercent(missShare)} of a shard's operations found no data.`,
+      );
     excluded.push(common.excluded);
     const longest = Math.max(...parts.map((part) => part.seconds));
     if (common.excluded.started > 0 || seconds.toFixed(1) !== longest.toFixed(1)) {

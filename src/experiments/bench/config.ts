@@ -12,8 +12,9 @@ import { splitVersion } from '../../targets/install/catalog.ts';
 import { CANARY_CLIENT_COUNT, createCanaryWorkload } from './canaries.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { isModulePath } from '../../lib/module-path.ts';
+import { listEntryShares } from './own-entries.ts';
 import type { OwnLoad } from './load/own-kinds.ts';
-import { readOwnLoad, selectsOwnLoad } from './own-load-flags.ts';
+import { readOwnLoad, selectsOwnLoad, warnOfUnusedData } from './own-load-flags.ts';
 import type { RunPurpose } from '../../plan/purpose.ts';
 import { UNCHECKED_WORKLOAD_NAME } from '../../report/bench.ts';
 import { parseShardFlags, type ShardFlags, type ShardSettings } from './shard-flags.ts';
@@ -59,7 +60,7 @@ export interface BenchConfig extends BenchLoad, ShardSettings, WorkerSettings {
   readonly subjects: readonly string[];
   readonly repetitions: number;
   readonly thresholds: readonly Threshold[];
-  /** The properties of a YCSB file that do not apply. */
+  /** The properties of a YCSB file, or the flags, that do not apply. */
   readonly warnings: readonly string[];
   /** Whether the probe of stale reads runs even if no read may lag. */
   readonly measuresLag: boolean;
@@ -116,7 +117,7 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     canaryCounts: () => canaries.counts(),
     runFlags,
     subjects,
-    warnings: file?.warnings ?? [],
+    warnings: file?.warnings ?? warnOfUnusedData(flags, own),
     measuresLag: flags.measuresLag === true,
     workload,
     own,
@@ -189,7 +190,11 @@ export function benchSettingsForManifest(config: BenchConfig): Manifest['config'
     connections,
     ...data,
     ...(config.workloadFile !== undefined && { workloadFile: config.workloadFile }),
-    ...(config.own !== undefined && { ownLoad: config.own.digest, usesData: config.own.usesData }),
+    ...(config.own !== undefined && {
+      ownLoad: config.own.digest,
+      entries: listEntryShares(config.own.entries),
+      usesData: config.own.usesData,
+    }),
     loadVersion: LOAD_VERSION,
     workers: config.workers,
     rate: ratePerSecond === undefined ? null : `${ratePerSecond}/s`,

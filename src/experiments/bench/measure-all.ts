@@ -169,7 +169,7 @@ async function loadAndMeasure(
       log(formatProgressLine(one));
     },
   };
-  if (run.rules.hasClients && (config.measuresLag || hasLaggingReplicas(run))) {
+  if (config.measuresLag || hasLaggingReplicas(run)) {
     // A shard must keep its schedule.
     const probe = {
       awaitsReplicas: startAtMs === undefined,

@@ -162,7 +162,8 @@ export async function mergeBenchShards(
       omissions: notes,
       interrupted: false,
       directory: paths.root,
-      keys: first.json.keys * shards.length,
+      // The shards of an own load share their keys.
+      keys: first.json.keys * (first.json.ownLoad === undefined ? shards.length : 1),
       verdict: worst.json.verdict && { ...worst.json.verdict, completed },
       figures,
       unmeasured: sumCounts([...all.map(({ unmeasured }) => unmeasured), excluded]),

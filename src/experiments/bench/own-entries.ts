@@ -56,6 +56,12 @@ export function describeEntries(entries: readonly OwnEntry[]): readonly string[]
   });
 }
 
+/** Returns a text such as `get 90 %` for each entry. */
+export function listEntryShares(entries: readonly OwnEntry[]): readonly string[] {
+  const total = sumWeights(entries);
+  return entries.map(({ name, weight }) => `${name} ${formatPercent(weight / total)}`);
+}
+
 function sumWeights(entries: readonly OwnEntry[]): number {
   return entries.reduce((sum, { weight }) => sum + weight, 0);
 }

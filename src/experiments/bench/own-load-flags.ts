@@ -35,5 +35,14 @@ export function readOwnLoad(flags: TimedLoadFlags, { system }: RunPlan): OwnLoad
       why: 'both options describe the whole load',
       fix: 'remove one of the two options',
     });
-  return parseRequests({ request, header }, system.target);
+  return parseRequests({ request, header }, system);
+}
+
+export function warnOfUnusedData(
+  flags: TimedLoadFlags,
+  own: OwnLoad | undefined,
+): readonly string[] {
+  return (['keys', 'distribution', 'valueSize'] as const)
+    .filter((name) => own?.usesData === false && flags[name] !== undefined)
+    .map((name) => `${flagOfOption(name)} has no effect, because the load has no placeholder`);
 }

@@ -1,9 +1,10 @@
 /** Parses `--request '[NAME: ]REQUEST[@WEIGHT]'`, where the request is for HTTP or for Redis. */
-import type { HttpRequest, Target } from '../../contracts/target.ts';
+import type { HttpRequest } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { isFieldPath, splitRequestTemplate } from '../../lib/request-template.ts';
 import type { UserError } from '../../lib/user-error.ts';
+import type { SystemUnderTest } from '../../plan/system.ts';
 import { parseHeaders } from './load/headers.ts';
 import type { CommandEntry, CommandLoad } from './load/own-commands.ts';
 import type { HttpEntry, HttpLoad } from './load/own-http.ts';
@@ -21,6 +22,7 @@ const METHODS: readonly HttpRequest['method'][] = [
   'DELETE',
   'OPTIONS',
 ];
+const HTTP_TARGETS = ['http', 'raft', 'etcd', 'consul'];
 const HTTP_FIX =
   "for example --endpoints http://127.0.0.1:8080 --request 'GET /users/{key}'; a Redis command needs --target redis or valkey";
 const COMMAND_FIX = "for example --request 'GET user:{key}@9' --request 'SET user:{key} {value}'";
@@ -35,8 +37,10 @@ const LOGIN_COMMAND_PATTERN = /^(?:auth|hello)$/i;
 /** @throws UserError (`usage`): GONG-E975 for a request, GONG-E976 for a header */
 export function parseRequests(
   flags: { readonly request: readonly string[]; readonly header?: readonly string[] | undefined },
-  target: Target,
+  system: SystemUnderTest,
 ): HttpLoad | CommandLoad {
+  const { target } = system;
+  requirePlainClients(system);
   const given = flags.request.map((whole): OwnEntry => {
     const { text, weight } = splitWeight(whole);
     const [, label, source = text] = NAME_PATTERN.exec(text) ?? [];
@@ -60,6 +64,31 @@ export function parseRequests(
   const [entries, headers] = [nameEntries(given.map(parseHttp)), parseHeaders(flags.header ?? [])];
   const usesData = entries.some(({ source }) => hasPlaceholder(source));
   return { type: 'http', entries, headers, usesData, ...describe(entries, headers) };
+}
+
+/** A comparison of the options of Gong's own clients would compare identical loads. */
+function requirePlainClients(system: SystemUnderTest): void {
+  const { target, isUserTarget, endpoints = [], namedSettings, readMode } = system;
+  const speaksHttp =
+    (isUserTarget || HTTP_TARGETS.includes(target.name)) &&
+    endpoints.every((url) => /^https?:/i.test(url));
+  if (!speaksHttp && target.connectForCommands === undefined)
+    throw usageError({
+      code: 'GONG-E975',
+      what: `--request cannot be used with ${target.name}`,
+      why: 'a request needs a server with the protocol of Redis, or with a URL of HTTP',
+      fix: 'for an SQL store, put the query into a file, and pass it as --workload ./query.sql',
+    });
+  const ofClients = isUserTarget ? /^redis\.wait$/ : /\.(?:wait|protocol)$/;
+  const setting = namedSettings.find((name) => ofClients.test(name));
+  if (setting === undefined && readMode === target.readModes[0]) return;
+  const option = setting === undefined ? `--read-mode ${readMode}` : `--set ${setting}`;
+  throw usageError({
+    code: 'GONG-E975',
+    what: `--request cannot be used with ${option}`,
+    why: 'that option configures the built-in operations, and Gong sends your requests unchanged',
+    fix: `remove ${option}`,
+  });
 }
 
 function parseHttp(entry: OwnEntry): HttpEntry {

@@ -69,10 +69,13 @@ export function mayLag({ system: { replicasBehind }, workloads: [{ promise }] }:
 
 export function canProbe({
   system: { target },
+  rules,
   workloads: [{ promise, workload }],
 }: RunPlan): boolean {
   return (
-    !isModulePath(workload.model) && findWorkloadMismatch(target, promise, visibility) === undefined
+    rules.hasClients &&
+    !isModulePath(workload.model) &&
+    findWorkloadMismatch(target, promise, visibility) === undefined
   );
 }
 

@@ -29,10 +29,11 @@ export function describeRunLoad(run: RecordedLoad): RunLoad {
       .join(', ');
   const isBench = read('operations') !== '';
   const hasDataSet = isBench && read('workloadFile') === '';
+  const isOwn = read('ownLoad') !== '';
   const isolation = run.clientIsolation ?? run.isolation;
   const active: unknown = Reflect.get(Object(config['workload']), 'keys');
   const parts = [
-    isBench ? read('workloadFile') || read('operations') : run.workload,
+    isBench ? read('workloadFile') || read('entries') || read('operations') : run.workload,
     read('knee') === '' ? read('rate') || 'closed loop' : `highest rate with ${read('knee')}`,
     isBench ? `connections ${read('connections')}` : plural(Number(read('concurrency')), 'client'),
     `${formatDuration(parseDuration(read('duration')) ?? 0)} each`,
@@ -45,9 +46,16 @@ export function describeRunLoad(run: RecordedLoad): RunLoad {
   return {
     load: parts.join(', '),
     data: hasDataSet
-      ? describeDataSet(config as unknown as DataSet)
+      ? [
+          isOwn ? 'Gong loads none' : [],
+          config['usesData'] === false ? [] : describeDataSet(config as unknown as DataSet),
+        ]
+          .flat()
+          .join('; ')
       : `no loaded data; ${typeof active === 'number' ? plural(active, 'active key') : 'a few active keys'}`,
-    isolation: `${isolation ?? 'the target has no levels'}; read mode ${read('readMode')}`,
+    isolation: isOwn
+      ? (isolation ?? "the store's default")
+      : `${isolation ?? 'the target has no levels'}; read mode ${read('readMode')}`,
     hasDataSet,
   };
 }

@@ -21,7 +21,6 @@ import {
   isLimitedByConnections,
 } from '../../analysis/statistics/bench-summary.ts';
 import {
-  findMissShare,
   findThroughputLimit,
   type LoadMeasurement,
   withOperationCounts,
@@ -81,7 +80,7 @@ export async function readMeasuredRun(
     ...(record.faults.some(isUnfinishedFailover) && { hasUnfinishedFailover: true }),
     setup: manifest && describeRunLoad(manifest),
     ...(figures && {
-      emptyReadShare: figures.emptyReadShare ?? (findMissShare(figures) || undefined),
+      emptyReadShare: figures.emptyReadShare ?? findReadMissShare(figures),
       limit:
         bench?.knees.some((knee) => isLimitedByConnections(bench.figures, knee)) === true
           ? 'connections'
@@ -89,6 +88,12 @@ export async function readMeasuredRun(
       drift: bench?.knees.length === 0 ? findDrift(figures) : undefined,
     }),
   };
+}
+
+/** Gong cannot tell which entries of an own load read, so those with a miss count as its reads. */
+function findReadMissShare({ misses = 0, functions = {} }: LoadMeasurement): number | undefined {
+  const reads = Object.values(functions).filter((one) => (one.misses ?? 0) > 0);
+  return misses === 0 ? undefined : misses / sumCounts(reads).succeeded;
 }
 
 /** Returns the measurement of a benchmark, or the one at its knee. */

@@ -38,7 +38,7 @@ export function findMetricScope(variants: readonly VariantRunOptions[], named = 
       code: 'GONG-E344',
       what: `these runs cannot measure --metric ${named}`,
       why: 'staleness and visibility need reads and writes of registers with unique values',
-      fix: 'remove --workload and --values, or choose another metric',
+      fix: 'remove --workload, --request and --values, or choose another metric',
     });
   }
   const load = variants[0]?.bench?.config;

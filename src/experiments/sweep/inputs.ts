@@ -5,6 +5,7 @@ import path from 'node:path';
 import { buildSampleRequest } from '../../clusters/launch-request.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import { isExecutable, resolveExecutablePath } from '../../targets/install/command.ts';
+import type { BenchTemplate } from '../compare/bench-load.ts';
 import { gongRevision } from '../run/revision.ts';
 import { locateProgram } from '../run/tested-program.ts';
 import type { GivenOptions } from '../../lib/options/values.ts';
@@ -18,6 +19,7 @@ export type InputDigests = Readonly<Record<string, string>>;
 export interface RunConfigAndArgs {
   readonly config: RunPlan;
   readonly options: GivenOptions;
+  readonly bench?: BenchTemplate;
 }
 
 /** Scripts are searched for the names of further files, such as the modules that they import. */
@@ -57,6 +59,8 @@ export async function digestInputs(
   const inputs: Record<string, string> = {
     settings: sha256Hex(JSON.stringify(runs.map(({ config }) => config.system.settings))),
   };
+  const own = runs[0]?.bench?.config.own;
+  if (own !== undefined) inputs['the load'] = sha256Hex(own.digest);
   if (named.some(({ hasProgram }) => !hasProgram))
     inputs[UNKNOWN_PROGRAM_INPUT_NAME] = sha256Hex(UNKNOWN_PROGRAM_INPUT_NAME);
   // Gong builds its images, and the node in them, from its own sources.

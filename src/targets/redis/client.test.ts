@@ -107,5 +107,6 @@ test('a RESP array is parsed only once all of its elements have arrived', () => 
   const complete = Buffer.from('*2\r\n$2\r\nip\r\n:7\r\n');
   expect(readReply(complete.subarray(0, -1))).toBeUndefined();
   expect(readReply(complete)).toEqual({ reply: ['ip', 7], bytes: complete.length });
-  expect(readReply(Buffer.from('*1\r\n*1\r\n*1\r\n*0\r\n'))).toBe('malformed');
+  expect(readReply(Buffer.from(`${'*1\r\n'.repeat(16)}*0\r\n`))).toBe('malformed');
+  expect(readReply(Buffer.from('*-1\r\n'))).toEqual({ reply: null, bytes: 5 });
 });

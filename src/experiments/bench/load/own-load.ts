@@ -56,15 +56,25 @@ export interface OwnLoadContext {
 /** @param client - a number from 0 that no other open session of any worker has */
 export type OpenOwnSession = (url: string, client: number) => OwnSession;
 
-/** Returns a function that draws a position in `entries` by the weights. */
+const SAMPLE_BLOCK_LENGTH = 256;
+
+/**
+ * Returns a function that draws a position in `entries` by the weights. Each block of draws is a
+ * shuffled, evenly spaced sample, so that even a short measurement has the requested shares.
+ */
 export function createEntrySampler(
   entries: readonly OwnEntry[],
   random: SeededRandomGenerator,
 ): () => number {
   let total = 0;
   const bounds = entries.map(({ weight }) => (total += weight));
+  let points: number[] = [];
   return () => {
-    const point = random.float() * total;
+    if (points.length === 0) {
+      const [length, offset] = [SAMPLE_BLOCK_LENGTH, random.float()];
+      points = random.shuffle(Array.from({ length }, (_, i) => (total * (i + offset)) / length));
+    }
+    const point = points.pop() ?? 0;
     let position = 0;
     while (position < bounds.length - 1 && point >= (bounds[position] ?? 0)) position++;
     return position;
