@@ -19,6 +19,7 @@ import type { RunPurpose } from '../../plan/purpose.ts';
 import { UNCHECKED_WORKLOAD_NAME } from '../../report/bench.ts';
 import { parseShardFlags, type ShardFlags, type ShardSettings } from './shard-flags.ts';
 import { listMetricSubjects, parseBenchThresholds } from './thresholds.ts';
+import { type BenchInit, parseInitFlag } from './init.ts';
 import { parseWorkersFlag, type WorkerSettings } from './workers-flag.ts';
 import {
   type NamesIn,
@@ -66,6 +67,7 @@ export interface BenchConfig extends BenchLoad, ShardSettings, WorkerSettings {
   readonly measuresLag: boolean;
   /** Whether to repeat the load on a bare HTTP server (HTTP targets in a closed loop only). */
   readonly hasCeiling: boolean;
+  readonly init: BenchInit | undefined;
 }
 
 const DEFAULT_NODE_COUNT = '3';
@@ -87,6 +89,7 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   const runFlags = await applyIsolation(toRunFlags(flags, module), purpose);
   const planned = await planSoleWorkload(runFlags, { purpose });
   const own = readOwnLoad(flags, planned);
+  const init = parseInitFlag(flags.init, planned.system);
   const config = flags.dryRun === true ? planned : await adoptServerReportedSettings(planned);
   const [{ system, rules }, [{ workload }]] = [config, config.workloads];
   const load = parseLoad(flags, file, config, own);
@@ -123,6 +126,7 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     own,
     workloadFile: isCustom ? workload.name : undefined,
     ...parseWorkersFlag(flags.workers, system),
+    init,
     repetitions,
     thresholds: parseBenchThresholds(flags.threshold ?? [], subjects),
     ...parseShardFlags(
@@ -158,8 +162,8 @@ function toRunFlags(flags: BenchFlags, workload: string | undefined): RunFlags {
     throw usageError({
       code: 'GONG-E310',
       what: `the load of a benchmark cannot be the workload ${workload}`,
-      why: '--workload takes the path of a YCSB file of at most 1 MiB or of a workload file here',
-      fix: 'pass a file such as ./workloada or ./seats.ts, or choose built-in operations with --operations',
+      why: '--workload takes the path of a pgbench script, of a YCSB file of at most 1 MiB or of a workload file here',
+      fix: 'pass a file such as ./read.sql, ./workloada or ./seats.ts, or choose built-in operations with --operations',
     });
   }
   const builtIn = TARGETS.get(splitVersion(flags.target).target)?.();
@@ -202,5 +206,6 @@ export function benchSettingsForManifest(config: BenchConfig): Manifest['config'
     maxErrorRate: config.maxErrorRate,
     warmup: `${config.warmUpMs}ms`,
     allNodes: config.usesAllNodes,
+    ...(config.init && { init: config.init.text }),
   };
 }

@@ -24,6 +24,8 @@ export const LOAD_FLAG_NAMES = [
   'operations',
   'request',
   'header',
+  'define',
+  'queryMode',
   'keys',
   'distribution',
   'valueSize',
@@ -33,9 +35,10 @@ export const LOAD_FLAG_NAMES = [
   'workers',
   'maxErrorRate',
   'allNodes',
+  'init',
 ] as const;
 
-type RepeatableFlag = 'request' | 'header';
+type RepeatableFlag = 'request' | 'header' | 'define';
 
 export type LoadFlags = {
   readonly [Name in (typeof LOAD_FLAG_NAMES)[number]]?: Name extends 'allNodes'

@@ -26,7 +26,7 @@ import { MYSQL_DRIVER_AND_DIALECT } from './wire.ts';
 import { deriveServerSettings, MARIADB_OPTION_RULES } from './options.ts';
 import { limitLossTo } from '../unsynced-weakness.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { MYSQL_REPLICATION } from './replication.ts';
+import { markGtidPosition, MYSQL_REPLICATION } from './replication.ts';
 
 /** See `SYNC_BINLOG_FLAGS` in `launch.ts`. */
 const UNSYNCED_COMMIT_WEAKNESS: Weakness = {
@@ -65,10 +65,12 @@ export function makeMariadbTarget(): Target {
     name: 'mariadb',
     otherPorts: [4444, 4567, 4568],
     choices: { snapshotIsolation: ['false', 'true'] },
+    sessionChoices: { snapshotIsolation: (is) => `SET SESSION innodb_snapshot_isolation = ${is}` },
     readModes: ['sync-wait', 'local', SERVER_DEFAULT_READ_MODE],
     readVersion: (query) => readProductVersion(query, 'MariaDB'),
     dataFiles: ['data/ib*', 'data/gong/*.ibd', 'data/galera.cache'],
     launch: mariadbLaunchSpec,
+    markWrites: markGtidPosition,
     optionRules: MARIADB_OPTION_RULES,
     deriveSettings: deriveServerSettings,
     isDurable: (nodes, servers) =>
@@ -115,6 +117,7 @@ export function makeTidbTarget(): Target {
     otherPorts: [10_080],
     levels: ['read-committed', 'repeatable-read'],
     choices: { txnMode: ['optimistic', 'pessimistic'] },
+    sessionChoices: { txnMode: (mode) => `SET SESSION tidb_txn_mode = '${mode}'` },
     // In a pessimistic transaction a write sees the latest row and not the snapshot, as in InnoDB.
     documentedGuarantee: ({ isolation, txnMode }) => ({
       isolation:
