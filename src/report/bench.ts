@@ -5,6 +5,7 @@ import {
   summarizeMeasurements,
 } from '../analysis/statistics/bench-summary.ts';
 import { INTERVAL_SAMPLES_MIN } from '../analysis/statistics/center.ts';
+import type { KneeLimit } from '../analysis/statistics/load-measurement.ts';
 import type { ThresholdResult } from '../analysis/statistics/snapshot.ts';
 import { formatDuration } from '../lib/duration.ts';
 import { formatPercent } from '../lib/text.ts';
@@ -22,17 +23,37 @@ export interface StoredBenchmark extends BenchMeasurements {
   readonly omissions?: readonly string[];
 }
 
+/** Why a knee is a lower bound, with the remedy. */
+export const KNEE_LIMIT_TEXTS: Readonly<Record<KneeLimit, string>> = {
+  connections: "all of Gong's connections were busy (raise --connections)",
+  generator: 'the load generator was saturated (try more --workers)',
+};
+
+/** States how little of a store's life the searches have seen. Returns nothing without a search. */
+export function describeKneeCoverage({ figures, knees }: BenchMeasurements): readonly string[] {
+  if (knees.length === 0) return [];
+  const each = Number(Math.min(...figures.map(({ seconds }) => seconds)).toFixed(1));
+  const searches = knees.flatMap(({ coveredSeconds }) => coveredSeconds ?? []);
+  const whole =
+    searches.length === 0 ? '' : ` from a search of ${Math.round(Math.min(...searches))} s`;
+  return [
+    `A knee${whole} covers ${each} s of the store's life at its rate, and may miss periodic work such as checkpoints; a longer --duration covers more.`,
+  ];
+}
+
 /** Returns the header and one row for each load, with the intervals of repeated measurements. */
 export function buildBenchSummaryTable(summaries: readonly MeasurementSummary[]): string[][] {
   return [
     ['measurement', 'done/s', 'p50 ms', 'p99 ms', 'error rate', 'limit'],
-    ...summaries.map(({ name, perSecond, p50Ns, p99Ns, errorRate, limit = 'unknown' }) => [
-      name,
-      formatEstimate(perSecond, (value) => value.toFixed(0)),
-      ...[p50Ns, p99Ns].map((one) => formatEstimate(one, (ns) => (ns / 1e6).toFixed(2))),
-      errorRate === null ? '-' : formatPercent(errorRate),
-      limit,
-    ]),
+    ...summaries.map(
+      ({ name, perSecond, p50Ns, p99Ns, errorRate, limit = 'unknown', kneeLimitedBy }) => [
+        name,
+        formatEstimate(perSecond, (value) => value.toFixed(0)),
+        ...[p50Ns, p99Ns].map((one) => formatEstimate(one, (ns) => (ns / 1e6).toFixed(2))),
+        errorRate === null ? '-' : formatPercent(errorRate),
+        kneeLimitedBy === undefined ? limit : `${kneeLimitedBy} (lower bound)`,
+      ],
+    ),
   ];
 }
 
@@ -84,10 +105,14 @@ export function describeBenchHeadline(
   };
   const fastest = findFastestMeasurement(checked) ?? findFastestMeasurement(bench);
   if (fastest === undefined) return 'Nothing was measured';
-  const { name, perSecond, p99Ns, limit } = fastest;
+  const { name, perSecond, p99Ns, limit, kneeLimitedBy } = fastest;
   if (perSecond === null)
     return bench.knees.length > 0 ? 'No knee was found' : 'No throughput was measured';
   const latency = p99Ns === null ? '' : ` at p99 ${formatDuration(p99Ns.value)}`;
-  const caveat = limit === 'generator' ? ', limited by the load generator' : '';
+  const caveat =
+    (limit === 'generator' ? ', limited by the load generator' : '') +
+    (kneeLimitedBy === undefined
+      ? ''
+      : `; a lower bound, because ${KNEE_LIMIT_TEXTS[kneeLimitedBy]}`);
   return `${perSecond.value.toFixed(0)} operations/s${latency} (${name})${caveat}`;
 }

@@ -3,6 +3,7 @@ import { SIGNIFICANCE_LEVEL } from './comparison.ts';
 import {
   describeLoad,
   findThroughputLimit,
+  type KneeLimit,
   type LoadMeasurement,
   type ThroughputLimit,
   type ThroughputKnee,
@@ -23,6 +24,8 @@ export interface MeasurementGroup extends Pick<LoadMeasurement, 'operation' | 'c
   readonly hasFixedRate: boolean;
   /** One entry for each repetition; undefined if its search found no knee. */
   readonly repetitions: readonly (LoadMeasurement | undefined)[];
+  /** The search of each repetition; empty without `--knee`. */
+  readonly knees: readonly ThroughputKnee[];
 }
 
 /** Groups the results by load. The result of a knee search is the highest rate that met the bound. */
@@ -36,6 +39,7 @@ export function groupMeasurements(results: BenchMeasurements): readonly Measurem
       name: describeLoad({ operation, connections, askedPerSecond }),
       hasFixedRate: askedPerSecond !== null,
       repetitions: [figures[i]],
+      knees: [],
     }),
   );
   const searched = knees.map((knee): MeasurementGroup => {
@@ -47,40 +51,63 @@ export function groupMeasurements(results: BenchMeasurements): readonly Measurem
       name: `${operation}, connections ${connections}, knee`,
       hasFixedRate: false,
       repetitions: [found && { ...found, perSecond: keptPerSecond ?? 0 }],
+      knees: [{ ...knee, limitedBy: findKneeLimit(figures, knee) }],
     };
   });
   const byName = Map.groupBy(knees.length === 0 ? measured : searched, ({ name }) => name);
   return Array.from(byName.values(), (parts) =>
-    parts.reduce((a, b) => ({ ...a, repetitions: [...a.repetitions, ...b.repetitions] })),
+    parts.reduce((a, b) => ({
+      ...a,
+      repetitions: [...a.repetitions, ...b.repetitions],
+      knees: [...a.knees, ...b.knees],
+    })),
   );
 }
 
 /** Returns the measurement of a knee search at one rate. */
 export function findKneeMeasurement(
   figures: readonly LoadMeasurement[],
-  { operation, connections, repetition }: ThroughputKnee,
+  { operation, connections, finalConnections = connections, repetition }: ThroughputKnee,
   ratePerSecond: number | null,
 ): LoadMeasurement | undefined {
   return figures.findLast(
     (one) =>
       one.operation === operation &&
-      one.connections === connections &&
+      one.connections >= connections &&
+      one.connections <= finalConnections &&
       one.repetition === repetition &&
       one.askedPerSecond === ratePerSecond,
   );
 }
 
-/** Whether the connections, and not the store, may have ended a search (Little's law). */
-export function isLimitedByConnections(
+/**
+ * Whether a rate keeps nearly all connections busy, even if no operation waits in the store
+ * (Little's law).
+ *
+ * @param figures - the measurements of one operation, whose shortest latency has no time in a queue
+ */
+export function occupiesConnections(
+  figures: readonly LoadMeasurement[],
+  ratePerSecond: number,
+  connections: number,
+): boolean {
+  const latenciesNs = figures.flatMap(({ succeeded, latency }) =>
+    succeeded > 0 ? latency.meanNs : [],
+  );
+  if (latenciesNs.length === 0) return false;
+  return (ratePerSecond * Math.min(...latenciesNs)) / 1e9 >= 0.8 * connections;
+}
+
+/** Returns why a knee is only a lower bound, or null. For an older result, the figures decide. */
+export function findKneeLimit(
   figures: readonly LoadMeasurement[],
   knee: ThroughputKnee,
-): boolean {
-  // The shortest latency of the search contains no time in a queue.
-  const latenciesNs = figures
-    .filter(({ operation, succeeded }) => operation === knee.operation && succeeded > 0)
-    .map(({ latency }) => latency.meanNs);
-  const busy = ((knee.keptPerSecond ?? 0) * Math.min(...latenciesNs)) / 1e9;
-  return busy >= 0.8 * knee.connections;
+): KneeLimit | null {
+  if (knee.limitedBy !== undefined) return knee.limitedBy;
+  const own = figures.filter(({ operation }) => operation === knee.operation);
+  if (occupiesConnections(own, knee.keptPerSecond ?? 0, knee.connections)) return 'connections';
+  const broken = findKneeMeasurement(figures, knee, knee.brokenPerSecond);
+  return broken?.limit.type === 'generator' ? 'generator' : null;
 }
 
 /** An estimate over repetitions. The bounds are its 95 % confidence interval; null below three. */
@@ -124,6 +151,8 @@ export interface MeasurementSummary extends Pick<
   readonly errorRate: number | null;
   /** Absent in older results. */
   readonly limit?: ThroughputLimit;
+  /** Present if the knee of some repetition is only a lower bound. */
+  readonly kneeLimitedBy?: KneeLimit;
 }
 
 /** The generator is named if it has limited any repetition. */
@@ -132,6 +161,11 @@ function findCommonLimit({ repetitions }: MeasurementGroup): ThroughputLimit {
   if (limits.has('generator')) return 'generator';
   const [only = 'unknown'] = limits;
   return limits.size === 1 ? only : 'unknown';
+}
+
+function findLimitOfKnees({ knees }: MeasurementGroup): Pick<MeasurementSummary, 'kneeLimitedBy'> {
+  const [kneeLimitedBy] = knees.flatMap(({ limitedBy }) => limitedBy ?? []);
+  return kneeLimitedBy === undefined ? {} : { kneeLimitedBy };
 }
 
 export function summarizeMeasurements(results: BenchMeasurements): readonly MeasurementSummary[] {
@@ -145,5 +179,6 @@ export function summarizeMeasurements(results: BenchMeasurements): readonly Meas
     p99Ns: estimateOverRepetitions(group, ({ latency }) => latency.p99Ns),
     errorRate: pooledErrorRate(group),
     limit: findCommonLimit(group),
+    ...findLimitOfKnees(group),
   }));
 }

@@ -27,6 +27,11 @@ export interface ComparisonOptions {
   readonly floor?: number;
   /** A true value may exceed the measured one by this share. The interval includes that error. */
   readonly resolution?: number | undefined;
+  /**
+   * The share by which rounding may have changed a ratio, as with a count of few operations. Equal
+   * values then get an interval of that width instead of none.
+   */
+  readonly rounding?: number | undefined;
 }
 
 export interface PairedComparisonResult {
@@ -70,24 +75,35 @@ export function comparePairs(
   const { alpha = SIGNIFICANCE_LEVEL, floor = 0, isFixedSample = false, resolution = 0 } = options;
   const ratios = pairs.slice(0, INTERIM_ANALYSES_MAX).map((pair) => logRatio(pair, floor));
   const level = isFixedSample ? alpha : significanceLevelAt(ratios.length, alpha);
-  const center = estimateCenter(ratios, resolution > 0);
-  return classifyLogRatio(center, pairs.length, level, options.precision, resolution);
+  const error = Math.max(resolution, findRoundingError([ratios], options));
+  const center = estimateCenter(ratios, error > 0);
+  return classifyLogRatio(center, pairs.length, level, options.precision, error);
 }
 
 /** Compares two independent samples of fixed size. `pairs` is the size of the smaller sample. */
 export function compareSamples(
   base: readonly number[],
   other: readonly number[],
-  {
-    precision,
-    alpha = SIGNIFICANCE_LEVEL,
-    floor = 0,
-  }: Omit<ComparisonOptions, 'isFixedSample' | 'resolution'>,
+  options: Omit<ComparisonOptions, 'isFixedSample' | 'resolution'>,
 ): PairedComparisonResult {
+  const { precision, alpha = SIGNIFICANCE_LEVEL, floor = 0 } = options;
+  const error = findRoundingError([base, other], options);
   const center = (values: readonly number[]): CenterEstimate =>
-    estimateCenter(values.map((value) => logRatio({ base: 1, other: Math.max(value, floor) }, 0)));
+    estimateCenter(
+      values.map((value) => logRatio({ base: 1, other: Math.max(value, floor) }, 0)),
+      error > 0,
+    );
   const count = Math.min(base.length, other.length);
-  return classifyLogRatio(subtractCenters(center(other), center(base)), count, alpha, precision);
+  const difference = subtractCenters(center(other), center(base));
+  return classifyLogRatio(difference, count, alpha, precision, error);
+}
+
+/** Values that vary include their rounding in their variance. */
+function findRoundingError(
+  samples: readonly (readonly number[])[],
+  { rounding = 0 }: Pick<ComparisonOptions, 'rounding'>,
+): number {
+  return samples.some((values) => new Set(values).size === 1) ? rounding : 0;
 }
 
 function classifyLogRatio(

@@ -84,6 +84,9 @@ export interface LoadMeasurement extends OperationCounts {
 /** Why a rate did not satisfy a bound. `backlog`: operations completed more slowly than they were due. */
 export type OverloadReason = 'errors' | 'latency' | 'backlog';
 
+/** The part of the load generator that ended a search, whose result is then only a lower bound. */
+export type KneeLimit = 'connections' | 'generator';
+
 /** The highest rate that met a latency bound, and the lowest higher rate that violated it. */
 export interface ThroughputKnee extends Pick<
   LoadMeasurement,
@@ -96,6 +99,12 @@ export interface ThroughputKnee extends Pick<
   readonly brokenPerSecond: number | null;
   /** Every reason that applies at `brokenPerSecond`. */
   readonly brokenBy: readonly OverloadReason[];
+  /** Null if the store ended the search. This and the following fields are absent in older results. */
+  readonly limitedBy?: KneeLimit | null;
+  /** The connections at the end of the search. `connections` is their number at its start. */
+  readonly finalConnections?: number;
+  /** The sum of the measured intervals of the search. */
+  readonly coveredSeconds?: number;
 }
 
 type DerivedField = 'latency' | 'histogram' | 'spectrum' | 'errors' | 'errorRate';

@@ -2,6 +2,7 @@ import {
   type BenchMeasurements,
   type Estimate,
   estimateOverRepetitions,
+  findKneeMeasurement,
   groupMeasurements,
   type MeasurementGroup,
 } from '../../analysis/statistics/bench-summary.ts';
@@ -79,9 +80,10 @@ export function buildLatencyCharts(bench: StoredBenchmark): readonly Chart[] {
       ...drawThresholds(bench, isLatency(quantile)),
     ],
     series: Array.from(lines, ([name, line]): ChartSeries => {
-      const kept = knees.flatMap((knee) =>
-        nameSearch(knee) === name ? (knee.keptPerSecond ?? []) : [],
-      );
+      const kept = knees.flatMap((knee) => {
+        const found = findKneeMeasurement(figures, knee, knee.keptPerSecond);
+        return nameSearch(found ?? knee) === name ? (knee.keptPerSecond ?? []) : [];
+      });
       const knee = kept.toSorted((a, b) => a - b)[Math.floor((kept.length - 1) / 2)];
       return {
         name,

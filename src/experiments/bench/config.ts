@@ -177,6 +177,7 @@ export function benchSettingsForManifest(config: BenchConfig): Manifest['config'
     workers: config.workers,
     rate: ratePerSecond === undefined ? null : `${ratePerSecond}/s`,
     knee: knee?.text ?? null,
+    ...(knee?.connectionsMax !== undefined && { connectionsMax: knee.connectionsMax }),
     maxErrorRate: config.maxErrorRate,
     warmup: `${config.warmUpMs}ms`,
     allNodes: config.usesAllNodes,

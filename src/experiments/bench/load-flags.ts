@@ -71,6 +71,7 @@ const DEFAULT_MAX_ERROR_RATE = '5%';
 /** The knee is the highest rate that the store serves without errors. */
 const KNEE_SEARCH_MAX_ERROR_RATE = '0%';
 const CONNECTIONS_MAX = 2000;
+const ADDED_CONNECTIONS_MAX = 1024;
 const VALUE_BYTES_MAX = 2 ** 20;
 const IN_FLIGHT_BYTES_MAX = 128 * 2 ** 20;
 
@@ -129,7 +130,12 @@ export function parseLoad(
     knee:
       knee === undefined
         ? undefined
-        : { ...parseKneeLatencyBound(knee), maxErrorRate, isThorough: isCompared },
+        : {
+            ...parseKneeLatencyBound(knee),
+            maxErrorRate,
+            isThorough: isCompared,
+            connectionsMax: findConnectionsMax(flags, run, findValueBytesMax(data)),
+          },
     maxErrorRate,
   };
 }
@@ -179,6 +185,17 @@ function checkInFlightBytes(valueBytes: number, connections: number): void {
     why: `more than ${formatSize(IN_FLIGHT_BYTES_MAX)} would be in flight at once`,
     fix: 'use fewer --connections, or a smaller --value-size',
   });
+}
+
+/** A search adds no connections to a server that others may use, and none that each cost a process. */
+function findConnectionsMax(
+  { connections }: LoadFlags,
+  { system: { clusterKind, target } }: RunPlan,
+  valueBytes: number,
+): number | undefined {
+  if (connections !== undefined || !clusterKind.startsNodes || target.hasCostlyClients === true)
+    return undefined;
+  return Math.min(ADDED_CONNECTIONS_MAX, Math.floor(IN_FLIGHT_BYTES_MAX / valueBytes));
 }
 
 function parseKneeLatencyBound(text: string): Omit<LatencyBound, 'maxErrorRate'> {

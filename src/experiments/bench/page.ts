@@ -5,6 +5,7 @@ import { EXIT } from '../../lib/exit-codes.ts';
 import { errorMessage, plural } from '../../lib/text.ts';
 import {
   describeBenchHeadline,
+  describeKneeCoverage,
   describeRepetitions,
   listUncheckedReadModes,
 } from '../../report/bench.ts';
@@ -136,6 +137,7 @@ function renderVerdict(
       : exit !== EXIT.pass && `Exit ${exit} (${exitCodeName(exit)}).`,
     interrupted && 'The benchmark is incomplete.',
     thresholds.length > 0 && (broken === 0 ? `${count} passed.` : `${broken} of ${count} broken.`),
+    ...describeKneeCoverage(json),
     describeCanaries(json),
     ...describeDocumentedResults(json),
     uncheckedReads.length > 0 &&

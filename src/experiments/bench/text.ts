@@ -16,12 +16,17 @@ import {
   type ResourceUse,
 } from '../../analysis/statistics/load-measurement.ts';
 import {
+  findKneeLimit,
   findKneeMeasurement,
-  isLimitedByConnections,
   type MeasurementSummary,
   summarizeMeasurements,
 } from '../../analysis/statistics/bench-summary.ts';
-import { buildBenchSummaryTable, describeRepetitions } from '../../report/bench.ts';
+import {
+  buildBenchSummaryTable,
+  describeKneeCoverage,
+  describeRepetitions,
+  KNEE_LIMIT_TEXTS,
+} from '../../report/bench.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { BenchConfig } from './config.ts';
@@ -41,8 +46,6 @@ import { describeTopology } from '../../plan/topology.ts';
 
 /** Above this CPU use by other programs, the results get a warning. */
 const BACKGROUND_LOAD_WARNING_CORES = 0.35;
-export const BUSY_CONNECTIONS_WARNING =
-  'all connections were busy, so the store may sustain more; raise --connections';
 const LATENCY_COLUMNS = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
 
 export function describeBenchPlan(config: BenchConfig, isDryRun = false): string {
@@ -53,7 +56,7 @@ export function describeBenchPlan(config: BenchConfig, isDryRun = false): string
   const isolation = findPlannedIsolation(run);
   const pace =
     knee !== undefined
-      ? `open loop, raising the rate until it violates ${knee.text}`
+      ? `open loop, raising the rate until it violates ${knee.text}${knee.connectionsMax === undefined ? '' : `, with up to ${knee.connectionsMax} connections if they help`}`
       : ratePerSecond === undefined
         ? 'closed loop'
         : `open loop at ${ratePerSecond}/s`;
@@ -121,6 +124,7 @@ export function listBenchNotes({
     ...describeBottlenecks(figures),
     ...describeStartDelay(figures),
     ...knees.map((knee): Note => ['knee', describeKnee(knee, figures)]),
+    ...describeKneeCoverage({ figures, knees }).map((text): Note => ['covers', text]),
     ...figures.flatMap((one) => [
       ...describeErrors(describeMeasurement(one), one),
       ...(one.ceiling === null
@@ -260,7 +264,9 @@ function omitEmptyColumns(label: string, rows: readonly TableRow[]): TableBlock 
 function describeKnee(knee: ThroughputKnee, figures: readonly LoadMeasurement[]): string {
   const { bound, keptPerSecond, brokenPerSecond, brokenBy } = knee;
   const subject = `${describeMeasurement({ ...knee, askedPerSecond: null })}:`;
-  const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s meets ${bound}`;
+  const { connections, finalConnections = connections } = knee;
+  const added = finalConnections > connections ? ` with ${finalConnections} connections` : '';
+  const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s meets ${bound}${added}`;
   const broken = findKneeMeasurement(figures, knee, brokenPerSecond);
   if (broken === undefined) return `${subject} ${kept}, and no rate violated the bound`;
   const reasons: Record<OverloadReason, string> = {
@@ -269,7 +275,9 @@ function describeKnee(knee: ThroughputKnee, figures: readonly LoadMeasurement[])
     backlog: `is not reached (${formatInteger(broken.perSecond)}/s completed)`,
   };
   const why = brokenBy.map((reason) => reasons[reason]).join(' and ') || 'is too high';
-  const hint = isLimitedByConnections(figures, knee) ? `; ${BUSY_CONNECTIONS_WARNING}` : '';
+  const limit = findKneeLimit(figures, knee);
+  const hint =
+    limit === null ? '' : `; the knee is a lower bound, because ${KNEE_LIMIT_TEXTS[limit]}`;
   return `${subject} ${kept}; ${brokenPerSecond}/s ${why}${hint}`;
 }
 

@@ -51,7 +51,8 @@ export function describeMetricComparison(one: MetricComparison, pairNs?: number)
   if (answer === 'no difference')
     return `no difference above ${largestPlausibleDifferencePercent(comparison)} % in ${title}`;
   if (answer !== 'cannot tell') return `${answer}: ${title} ${describeChange(toChange(one))}`;
-  const isRunning = pairNs !== undefined;
+  // More pairs remove no doubt.
+  const isRunning = pairNs !== undefined && one.doubt === undefined;
   if (comparison.ratio === null) return `cannot tell from ${title}: no pair was measured`;
   const caveat = comparison.low === null ? 'too few pairs; ' : '';
   const estimate = `cannot tell${isRunning ? ' yet' : ''} from ${title}: ${caveat}estimate ${describeChange(toChange(one), '')}`;

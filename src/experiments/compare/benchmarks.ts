@@ -4,19 +4,26 @@ import {
 } from '../../analysis/statistics/bench-summary.ts';
 import { compareSamples, SIGNIFICANCE_LEVEL } from '../../analysis/statistics/comparison.ts';
 import { type OperationCounts, sumCounts } from '../../analysis/statistics/operation-counts.ts';
-import { ANY_OPERATION_WILDCARD, parseMetric } from '../../analysis/thresholds/threshold.ts';
+import { ANY_OPERATION_WILDCARD } from '../../analysis/thresholds/threshold.ts';
 import { defined } from '../../lib/assert.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
+import { shellQuote } from '../../lib/text.ts';
 import { readRunRecord } from '../../report/index.ts';
 import { runPaths } from '../../results/paths.ts';
 import { formatProgram } from '../../results/program.ts';
 import { type BenchJson, readBenchJson } from '../bench/document.ts';
-import { type BenchMetric, isBenchMetric, measureOnce, selectGroups } from '../bench/thresholds.ts';
+import {
+  type BenchMetric,
+  listMetricSubjects,
+  measureOnce,
+  selectFunction,
+} from '../bench/thresholds.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import { classifyComparison, type ComparisonVerdict } from './answer.ts';
 import {
   asSecondary,
+  doubtLowerBounds,
   type MeasuredRun,
   type MetricComparison,
   type MetricComparisonSet,
@@ -26,7 +33,15 @@ import {
 } from './comparison-report.ts';
 import { failsMoreOften } from './error-rate.ts';
 import type { StopReason } from './result.ts';
-import { type MetricDefinition, metricFloor, toComparedMetric } from './metrics.ts';
+import { measureCoverage } from './coverage.ts';
+import { parseBenchMetric } from './load-metrics.ts';
+import { readPromise } from './promises.ts';
+import {
+  medianLatencyOf,
+  type MetricDefinition,
+  metricFloor,
+  toComparedMetric,
+} from './metrics.ts';
 import { describeRunLoad } from './load-text.ts';
 
 const f = ANY_OPERATION_WILDCARD;
@@ -40,6 +55,9 @@ const ANSWERS_BY_PRECEDENCE: readonly ComparisonVerdict[] = [
   'better',
   'no difference',
 ];
+
+/** A histogram has three significant digits. */
+const LATENCY_ROUNDING = 0.01;
 
 const NO_INTERVAL = { low: null, high: null, answer: 'unknown', isDone: false } as const;
 
@@ -106,20 +124,27 @@ export async function compareBenchmarks(
     });
   const runs = withCountsOf(repetitions, errorsOf);
   const loads = metrics.filter(({ isDeciding }) => isDeciding).length;
-  const compared = metrics.map(({ definition: metric, isDeciding }) => {
+  const compared = metrics.map((ofLoad) => {
+    const { definition: metric, isDeciding } = ofLoad;
+    const groups = [base, other].map((side) => side.filter(({ name }) => name === ofLoad.load));
     const [first = [], second = []] = [0, 1].map((i) =>
       metricValues(runsOfVariant(runs, i), metric),
     );
     const alpha = SIGNIFICANCE_LEVEL / (isDeciding ? loads : metrics.length - loads);
-    const settings = { precision: options.precision, alpha, floor: metricFloor(metric) };
+    const rounding = findRounding(ofLoad.metric, groups.flat());
+    const settings = { precision: options.precision, alpha, rounding, floor: metricFloor(metric) };
     const comparison = compareSamples(first, second, settings);
     // A repetition lacks a value because it failed, so the others are not a random sample.
     const isComplete = first.length + second.length === runs.length;
-    return summarizeMetric(
+    const one = summarizeMetric(
       runs,
       metric,
       isComplete ? comparison : { ...comparison, ...NO_INTERVAL },
     );
+    const limits = groups.map(
+      (side) => side.flatMap(({ knees }) => knees.flatMap(({ limitedBy }) => limitedBy ?? []))[0],
+    );
+    return ofLoad.metric.type === 'rate' ? doubtLowerBounds(one, limits) : one;
   });
   const deciding = compared.filter((_, i) => metrics[i]?.isDeciding);
   const primary = defined(deciding.toSorted(compareSeverity)[0], 'no metric decides');
@@ -140,6 +165,26 @@ export async function compareBenchmarks(
     },
     commits,
   };
+}
+
+/** Returns the share by which two equal values may differ; undefined for a share of the operations. */
+function findRounding(
+  metric: BenchMetric,
+  groups: readonly MeasurementGroup[],
+): number | undefined {
+  if (metric.type !== 'rate') return metric.type === 'latency' ? LATENCY_ROUNDING : undefined;
+  const steps = groups.flatMap(({ knees }) =>
+    knees.map(({ keptPerSecond: kept, brokenPerSecond: broken }) =>
+      kept && broken ? broken / kept - 1 : 0,
+    ),
+  );
+  const counts = groups
+    .flatMap(({ repetitions }) =>
+      repetitions.flatMap((one) => (one && selectFunction(one, metric.f)) ?? []),
+    )
+    .map(({ perSecond, seconds }) => perSecond * seconds);
+  // Each side may be off by one operation.
+  return Math.max(2 / Math.max(1, Math.min(...counts)), ...steps);
 }
 
 function compareSeverity(a: MetricComparison, b: MetricComparison): number {
@@ -195,18 +240,29 @@ function selectLoadMetrics(
       fix: 'repeat both with the same --operations, --connections and --rate',
     });
   }
-  const operations = [...new Set(groups.map(({ operation }) => operation))];
-  const chosen = named === undefined ? undefined : parseBenchMetric(named, operations);
+  const chosen = named === undefined ? undefined : requireBenchMetric(named, groups);
+  // As in a threshold, the name of an operation does not also select the functions of that name.
+  const isWhole = chosen?.f === f || groups.some(({ operation }) => operation === chosen?.f);
   return groups.flatMap((group) => {
     const standard = group.hasFixedRate ? MEDIAN : THROUGHPUT;
-    const isSelected = chosen === undefined || selectGroups([group], chosen).length > 0;
-    const deciding = isSelected ? [{ ...(chosen ?? standard), f }] : [];
+    const functions = listFunctions(group);
+    const deciding = (chosen === undefined ? [standard] : [chosen]).flatMap((metric) => {
+      if (metric.f === f || metric.f === group.operation) return { ...metric, f };
+      const own = functions.find((one) => [one, `${group.operation}.${one}`].includes(metric.f));
+      return isWhole || own === undefined ? [] : { ...metric, f: own };
+    });
+    const medians = (functions.length > 1 ? functions : []).map((one): BenchMetric => ({
+      ...MEDIAN,
+      f: one,
+    }));
     const byName = Map.groupBy(
-      [...deciding, THROUGHPUT, MEDIAN, P99],
+      [...deciding, THROUGHPUT, MEDIAN, P99, ...medians],
       (one) => toComparedMetric(one).name,
     );
     return Array.from(byName.values(), ([metric = standard]) => {
-      const { name, title, ...rest } = toComparedMetric(metric);
+      const { name, title, ...rest } = medians.includes(metric)
+        ? medianLatencyOf(metric.f)
+        : toComparedMetric(metric);
       const definition = {
         ...rest,
         name: `${name}: ${group.name}`,
@@ -218,14 +274,20 @@ function selectLoadMetrics(
   });
 }
 
-function parseBenchMetric(text: string, operations: readonly string[]): BenchMetric {
-  const metric = parseMetric(text, operations);
-  if (metric !== undefined && isBenchMetric(metric)) return metric;
+function listFunctions({ repetitions }: MeasurementGroup): readonly string[] {
+  return [...new Set(repetitions.flatMap((one) => Object.keys(one?.functions ?? {})))];
+}
+
+function requireBenchMetric(text: string, groups: readonly MeasurementGroup[]): BenchMetric {
+  const subjects = listMetricSubjects(groups.map((one) => [one.operation, listFunctions(one)]));
+  const metric = parseBenchMetric(text, subjects);
+  if (metric !== undefined) return metric;
+  const [example] = [...groups.flatMap(listFunctions), ...subjects];
   throw usageError({
     code: 'GONG-E344',
     what: `unknown --metric ${text}`,
-    why: `benchmarks have the latency metrics, rate, ok and errors; the operations are ${operations.join(', ')}`,
-    fix: "for example --metric p99, --metric 'p50(read)' or --metric rate",
+    why: `benchmarks have the latency metrics, rate, ok and errors; the operations are ${subjects.join(', ')}`,
+    fix: `for example --metric p99, --metric ${shellQuote(`p50(${example})`)} or --metric rate`,
   });
 }
 
@@ -245,7 +307,8 @@ async function listRepetitions(
   return Array.from({ length: count }, (_, i) => {
     const isLast = i === count - 1;
     const values = metrics.flatMap(({ load, metric, definition }) => {
-      const one = groups.find(({ name }) => name === load)?.repetitions[i];
+      const whole = groups.find(({ name }) => name === load)?.repetitions[i];
+      const one = whole && selectFunction(whole, metric.f);
       const hasValue = one !== undefined && (metric.type !== 'latency' || one.latency.count > 0);
       return hasValue ? [[definition.name, measureOnce(metric, one)] as const] : [];
     });
@@ -260,6 +323,11 @@ async function listRepetitions(
       why: isLast && exit !== EXIT.pass ? why : null,
       countsByLoad: new Map(groups.map(({ name, repetitions }) => [name, repetitions[i]])),
       setup: record.manifest && describeRunLoad(record.manifest),
+      promise: readPromise(record.manifest),
+      coverage: measureCoverage(record.manifest, {
+        figures: json.figures.filter(({ repetition = 1 }) => repetition === i + 1),
+        knees: json.knees,
+      }),
       program: formatProgram({ target: json.target, program: json.program ?? null }),
       ...(json.plantedBug !== null && { plantedBug: json.plantedBug }),
     };

@@ -2,6 +2,7 @@ import { access, constants, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import {
   type ComparisonResult,
+  describeAnswer,
   describeErrorRegression,
   findDisqualifiedWinner,
 } from './result.ts';
@@ -36,7 +37,7 @@ import { formatRunsCsv } from './runs-csv.ts';
 import { planWithBaseline, recordBaseline } from './baseline.ts';
 import { compareDirectories } from './directories.ts';
 import { errorMessage, shellQuote } from '../../lib/text.ts';
-import { classifyComparison, describeMetricComparison } from './answer.ts';
+import { classifyComparison } from './answer.ts';
 import {
   type ExperimentControl,
   type ExperimentResult,
@@ -262,9 +263,12 @@ export function decideComparisonOutcome(
   result: ComparisonResult,
   problems: readonly FailureReason[],
 ): OverallOutcome {
-  const { runs, names } = result;
+  const { runs, names, confirmation } = result;
   return decideOutcome(
-    runs.map((run) => ({ ...run, subject: names[run.variant] ?? '' })),
+    [...runs, ...(confirmation?.runs ?? [])].map((run) => ({
+      ...run,
+      subject: names[run.variant] ?? '',
+    })),
     [...problems, ...comparisonFailureReasons(result)],
   );
 }
@@ -272,7 +276,7 @@ export function decideComparisonOutcome(
 function comparisonFailureReasons(result: ComparisonResult): readonly FailureReason[] {
   const { report, names } = result;
   const answer = classifyComparison(report.primary);
-  const text = describeMetricComparison(report.primary);
+  const text = describeAnswer(result);
   const regression = (why: string) => ({ exit: EXIT.regression, subject: names[1], text: why });
   const errors = describeErrorRegression(result);
   // A higher error rate decides the comparison, whatever the metric shows.

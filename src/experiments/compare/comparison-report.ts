@@ -9,10 +9,12 @@ import {
 } from '../../analysis/statistics/comparison.ts';
 import type { Durability } from '../outcome/durability.ts';
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
-import { type MetricDefinition, metricFloor } from './metrics.ts';
+import { isKneeMetric, type MetricDefinition, metricFloor } from './metrics.ts';
 import { estimateValues, type ValueEstimates } from './estimates.ts';
 import type { Drift } from '../../analysis/statistics/drift.ts';
-import type { ThroughputLimit } from '../../analysis/statistics/load-measurement.ts';
+import type { Coverage } from './coverage.ts';
+import type { RunPromise } from './promises.ts';
+import type { KneeLimit, ThroughputLimit } from '../../analysis/statistics/load-measurement.ts';
 import { listSubjectLines } from '../../report/subject-facts.ts';
 
 /** One run of a comparison or sweep: a row of `runs.csv`. */
@@ -45,6 +47,10 @@ export interface MeasuredRun {
   readonly emptyReadShare?: number | undefined;
   readonly drift?: Drift | undefined;
   readonly limit?: ThroughputLimit | 'connections';
+  /** Present if the knee is only a lower bound. */
+  readonly kneeLimitedBy?: KneeLimit | undefined;
+  readonly coverage?: Coverage | undefined;
+  readonly promise?: RunPromise | undefined;
   /** Present if the time without a leader is only a lower bound. */
   readonly hasUnfinishedFailover?: true;
 }
@@ -89,6 +95,56 @@ export interface MetricComparison extends ValueEstimates {
   /** The median over the runs of each variant; null if no run has a value. */
   readonly medians: readonly [number | null, number | null];
   readonly comparison: PairedComparisonResult;
+  /** Present if the answer is `unknown` although the statistics gave another. */
+  readonly doubt?: Doubt;
+}
+
+export type Doubt =
+  /** The knee of this variant, which did not lead, is only a lower bound. */
+  | { readonly type: 'lower-bound'; readonly variant: number; readonly limitedBy: KneeLimit }
+  /** The long runs did not confirm the leader. */
+  | { readonly type: 'unconfirmed' };
+
+export function withDoubt(one: MetricComparison, doubt: Doubt): MetricComparison {
+  return { ...one, comparison: { ...one.comparison, answer: 'unknown' }, doubt };
+}
+
+/** Returns why some knee of these runs is only a lower bound. Older runs record only `limit`. */
+export function findKneeLimitOfRuns(runs: readonly MeasuredRun[]): KneeLimit | undefined {
+  return runs
+    .map(
+      ({ kneeLimitedBy, limit }) => kneeLimitedBy ?? (limit === 'connections' ? limit : undefined),
+    )
+    .find((limit) => limit !== undefined);
+}
+
+/**
+ * A variant whose knee is a lower bound can win, but it can neither lose nor tie.
+ *
+ * @param limits - why the knee of each variant is a lower bound
+ */
+export function doubtLowerBounds(
+  one: MetricComparison,
+  limits: readonly (KneeLimit | undefined)[],
+): MetricComparison {
+  const suspects = { greater: [0], less: [1], same: [0, 1], unknown: [] }[one.comparison.answer];
+  for (const variant of suspects) {
+    const limitedBy = limits[variant];
+    if (limitedBy !== undefined) return withDoubt(one, { type: 'lower-bound', variant, limitedBy });
+  }
+  return one;
+}
+
+/** A throughput is a count, so each of two runs may be off by one operation. */
+export function findCountRounding(
+  runs: readonly MeasuredRun[],
+  { name, unit }: MetricDefinition,
+): number | undefined {
+  if (unit !== 'perSecond') return undefined;
+  const counts = runs.flatMap(({ values, coverage }) =>
+    coverage === undefined ? [] : (values[name] ?? Infinity) * coverage.measuredSeconds,
+  );
+  return 2 / Math.max(1, Math.min(...counts));
 }
 
 /** The comparison of a secondary metric, which does not decide the result. */
@@ -132,7 +188,11 @@ export function compareRuns(
 export function asSecondary(one: MetricComparison): SecondaryMetricComparison {
   const { low, high } = one.comparison;
   const hasEnoughPairs = low !== null && high !== null;
-  return { ...one, hasEnoughPairs, isSignificant: hasEnoughPairs && (low > 1 || high < 1) };
+  return {
+    ...one,
+    hasEnoughPairs,
+    isSignificant: hasEnoughPairs && one.doubt === undefined && (low > 1 || high < 1),
+  };
 }
 
 /** Returns the values of a metric in the runs that have one. */
@@ -150,10 +210,13 @@ function compareMetric(
 ): MetricComparison {
   const { resolution } = metric;
   const pairs = collectMetricPairs(runs, metric);
-  return summarizeMetric(
-    runs,
-    metric,
-    comparePairs(pairs, { ...options, resolution, floor: metricFloor(metric) }),
+  const rounding = findCountRounding(runs, metric);
+  const settings = { ...options, resolution, rounding, floor: metricFloor(metric) };
+  const compared = summarizeMetric(runs, metric, comparePairs(pairs, settings));
+  if (!isKneeMetric(metric)) return compared;
+  return doubtLowerBounds(
+    compared,
+    [0, 1].map((i) => findKneeLimitOfRuns(runsOfVariant(runs, i))),
   );
 }
 

@@ -1,5 +1,6 @@
 import { type Change, describeChange } from './answer.ts';
 import type { MeasuredRun } from './comparison-report.ts';
+import { findPromise, listWeakerPromises } from './promises.ts';
 
 /** A smaller worsening is named as a price only if it is significant. */
 const SUSPECTED_PRICE_MIN = 0.1;
@@ -32,6 +33,7 @@ export function describeGainAndPrice(
   });
   const anomalies = listExcusedKinds(ownRuns).difference(listExcusedKinds(rivalRuns));
   if (anomalies.size > 0) prices.unshift(`excused anomalies (${[...anomalies].join(', ')})`);
+  prices.unshift(...listWeakerPromises(findPromise(ownRuns), findPromise(rivalRuns)));
   const price = prices.join(', ') || 'none found in the other metrics';
   return `${gain.title} ${describeChange(gain)} than with ${rival}. Price: ${price}.`;
 }

@@ -1,6 +1,7 @@
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
 import { type ComparisonVerdict, classifyComparison } from './answer.ts';
 import {
+  type Doubt,
   type MeasuredRun,
   type MetricComparison,
   listTestedPrograms,
@@ -17,12 +18,16 @@ import {
   findDisqualifiedWinner,
   findQualifiedTradeOff,
   listDetailLines,
+  listOtherWorseMetrics,
   type StopReason,
 } from './result.ts';
 import type { MetricDefinition } from './metrics.ts';
 import type { OverallOutcome } from '../outcome/outcome.ts';
 import type { ValueEstimates } from './estimates.ts';
 import { listLoadLines } from './load-text.ts';
+import type { Confirmation } from './confirmation.ts';
+import { type Coverage, findTypicalCoverage } from './coverage.ts';
+import { findPromise, listWeakerPromises } from './promises.ts';
 import { capitalize } from '../../lib/text.ts';
 
 export const COMPARISON_SCHEMA_VERSION = 1;
@@ -36,6 +41,8 @@ interface MetricComparisonJson extends Omit<MetricDefinition, 'name' | 'of'>, Va
   readonly ratio: number | null;
   readonly low: number | null;
   readonly high: number | null;
+  /** Present if a limit of the measurement makes the answer `cannot tell`. */
+  readonly doubt?: Doubt;
 }
 
 interface VariantSummaryJson extends ViolationCounts {
@@ -44,7 +51,11 @@ interface VariantSummaryJson extends ViolationCounts {
   /** True if the error rate is clearly higher than that of the other variant. */
   readonly failsMoreOften: boolean;
   readonly programs: readonly string[];
+  /** The points in which the variant promises less than the other one. */
+  readonly weakerPromises: readonly string[];
 }
+
+type RunJson = Omit<MeasuredRun, 'variant'> & { readonly variant: string };
 
 /** The format of `--json` and `comparison.json`. Times are in nanoseconds, shares from 0 to 1. */
 export interface ComparisonDocument extends OverallOutcome {
@@ -76,18 +87,29 @@ export interface ComparisonDocument extends OverallOutcome {
     Omit<SecondaryMetricComparison, keyof MetricComparison>)[];
   /** The names of the significantly better and worse metrics; absent unless there are both. */
   readonly tradeOff?: Readonly<Record<'better' | 'worse', readonly string[]>>;
-  readonly runs: readonly (Omit<MeasuredRun, 'variant'> & { readonly variant: string })[];
+  /** The names of the secondary metrics in which the second variant is significantly worse. */
+  readonly worse: readonly string[];
+  /** The part of a store's life that a run of a pair has seen; null if unknown. */
+  readonly coverage: Coverage | null;
+  /** The check of a winner by long runs, which are not among `runs`. */
+  readonly confirmation?: {
+    readonly type: Confirmation['type'];
+    readonly runs: readonly RunJson[];
+  };
+  readonly runs: readonly RunJson[];
 }
 
 export function buildComparisonDocument(
   result: ComparisonResult,
   options: { readonly directory: string | null; readonly outcome: OverallOutcome },
 ): ComparisonDocument {
-  const { names, runs, report, precision, ending } = result;
+  const { names, runs, report, precision, ending, confirmation } = result;
   const verdict = describeVerdict(result);
   const startsWithName = findDisqualifiedWinner(result, report.primary) !== undefined;
   const tradeOff = findQualifiedTradeOff(result);
   const nameOf = ({ metric }: MetricComparison): string => metric.name;
+  const toJson = (run: MeasuredRun): RunJson => ({ ...run, variant: names[run.variant] ?? '' });
+  const promises = names.map((_, variant) => findPromise(runsOfVariant(runs, variant)));
   return {
     schema: COMPARISON_SCHEMA_VERSION,
     directory: options.directory,
@@ -115,6 +137,7 @@ export function buildComparisonDocument(
         runsOfVariant(runs, 1 - variant),
       ),
       programs: listTestedPrograms(runsOfVariant(runs, variant)),
+      weakerPromises: listWeakerPromises(promises[variant], promises[1 - variant]),
     })),
     primary: buildMetricDocument(result, report.primary),
     others: report.others.map((one) => ({
@@ -125,7 +148,10 @@ export function buildComparisonDocument(
     ...(tradeOff && {
       tradeOff: { better: tradeOff.better.map(nameOf), worse: tradeOff.worse.map(nameOf) },
     }),
-    runs: runs.map((run) => ({ ...run, variant: names[run.variant] ?? '' })),
+    worse: listOtherWorseMetrics(result).map(nameOf),
+    coverage: findTypicalCoverage(runs) ?? null,
+    ...(confirmation && { confirmation: { ...confirmation, runs: confirmation.runs.map(toJson) } }),
+    runs: runs.map(toJson),
   };
 }
 
@@ -136,6 +162,18 @@ function buildMetricDocument(
   const { name: metric, of: _, ...definition } = one.metric;
   const { pairs, ratio, low, high } = one.comparison;
   const answer = findDisqualifiedWinner(result, one) ? 'cannot tell' : classifyComparison(one);
-  const { medians, estimates, isAbsolute } = one;
-  return { metric, ...definition, answer, medians, estimates, isAbsolute, pairs, ratio, low, high };
+  const { medians, estimates, isAbsolute, doubt } = one;
+  return {
+    metric,
+    ...definition,
+    answer,
+    medians,
+    estimates,
+    isAbsolute,
+    pairs,
+    ratio,
+    low,
+    high,
+    ...(doubt && { doubt }),
+  };
 }

@@ -2,7 +2,12 @@
 import { parseMetric } from '../../analysis/thresholds/threshold.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { COMPARED_KNEE_RESOLUTION } from '../bench/load/knee.ts';
-import { isBenchMetric, measureOnce, selectFunction } from '../bench/thresholds.ts';
+import {
+  type BenchMetric,
+  isBenchMetric,
+  measureOnce,
+  selectFunction,
+} from '../bench/thresholds.ts';
 import {
   combineMedians,
   CPU_METRIC,
@@ -40,6 +45,18 @@ const MEASURED_CPU_METRIC: MetricDefinition = {
   },
 };
 
+/** Parses a metric of a benchmark. A subject may have any name, even one with spaces or parentheses. */
+export function parseBenchMetric(
+  text: string,
+  subjects: readonly string[],
+): BenchMetric | undefined {
+  const [, statistic = '', f = ''] = /^\s*(\w+)\((.*)\)\s*$/s.exec(text) ?? [];
+  const isExact = subjects.includes(f);
+  const metric = parseMetric(isExact ? statistic : text, subjects);
+  if (metric === undefined || !isBenchMetric(metric)) return undefined;
+  return isExact ? { ...metric, f } : metric;
+}
+
 /** @param subjects - the name of the mix, and its functions */
 export function parseLoadMetric(
   text: string,
@@ -47,8 +64,8 @@ export function parseLoadMetric(
   pace: LoadPace,
 ): MetricDefinition | undefined {
   if (pace === 'knee' && ['knee', 'rate'].includes(text.trim())) return KNEE_METRIC;
-  const metric = parseMetric(text, subjects);
-  if (metric === undefined || !isBenchMetric(metric))
+  const metric = parseBenchMetric(text, subjects);
+  if (metric === undefined)
     return [MEASURED_CPU_METRIC, ELECTIONS_METRIC].find(({ name }) => name === text.trim());
   const definition = toComparedMetric(metric);
   return {

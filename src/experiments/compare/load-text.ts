@@ -6,12 +6,13 @@ import { formatPercent, plural } from '../../lib/text.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { type DataSet, describeDataSet } from '../bench/data-set.ts';
 import {
+  findKneeLimitOfRuns,
   hasMetricValues,
   type MeasuredRun,
   type RunLoad,
   runsOfVariant,
 } from './comparison-report.ts';
-import { BUSY_CONNECTIONS_WARNING } from '../bench/text.ts';
+import { KNEE_LIMIT_TEXTS } from '../../report/bench.ts';
 import { meanEmptyReadShare } from './correctness.ts';
 import { describeRoundTrips } from '../../report/subject-facts.ts';
 
@@ -31,10 +32,14 @@ export function describeRunLoad(run: RecordedLoad): RunLoad {
   const hasDataSet = isBench && read('workloadFile') === '';
   const isolation = run.clientIsolation ?? run.isolation;
   const active: unknown = Reflect.get(Object(config['workload']), 'keys');
+  const added =
+    read('connectionsMax') === '' ? '' : ` (up to ${read('connectionsMax')} if they help)`;
   const parts = [
     isBench ? read('workloadFile') || read('operations') : run.workload,
     read('knee') === '' ? read('rate') || 'closed loop' : `highest rate with ${read('knee')}`,
-    isBench ? `connections ${read('connections')}` : plural(Number(read('concurrency')), 'client'),
+    isBench
+      ? `connections ${read('connections')}${added}`
+      : plural(Number(read('concurrency')), 'client'),
     `${formatDuration(parseDuration(read('duration')) ?? 0)} each`,
     plan.length === 0
       ? 'no faults'
@@ -102,10 +107,12 @@ export function listLoadWarnings(
           }),
         ),
       ),
-      ...warn(
-        runs.filter(({ limit }) => limit === 'connections'),
-        BUSY_CONNECTIONS_WARNING,
-        0,
+      ...Object.entries(KNEE_LIMIT_TEXTS).flatMap(([limit, why]) =>
+        warn(
+          runs.filter((run) => findKneeLimitOfRuns([run]) === limit),
+          `the knee is a lower bound, because ${why}`,
+          0,
+        ),
       ),
       ...warn(
         runs.filter((run) => run.emptyReadShare !== undefined),
@@ -118,7 +125,7 @@ export function listLoadWarnings(
         0,
       ),
       ...warn(
-        runs.filter(({ limit }) => limit === 'generator'),
+        runs.filter(({ limit, kneeLimitedBy }) => limit === 'generator' && kneeLimitedBy !== limit),
         'the load generator was saturated, which can hide a difference; try more --workers',
       ),
       ...warn(

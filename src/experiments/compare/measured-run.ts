@@ -15,11 +15,10 @@ import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import { describeRunLoad } from './load-text.ts';
+import { measureCoverage } from './coverage.ts';
+import { readPromise } from './promises.ts';
 import { findDrift } from '../../analysis/statistics/drift.ts';
-import {
-  findKneeMeasurement,
-  isLimitedByConnections,
-} from '../../analysis/statistics/bench-summary.ts';
+import { findKneeLimit, findKneeMeasurement } from '../../analysis/statistics/bench-summary.ts';
 import {
   findThroughputLimit,
   type LoadMeasurement,
@@ -61,6 +60,8 @@ export async function readMeasuredRun(
   const isPromised =
     anomalies.length > 0 && anomalies.every(({ excusedBy }) => excusedBy === 'promise');
   const valid = isPromised ? outcome?.losses?.undecided === undefined || 'unknown' : verdict?.valid;
+  const [kneeLimitedBy] =
+    bench?.knees.flatMap((knee) => findKneeLimit(bench.figures, knee) ?? []) ?? [];
   return {
     ...position,
     seed: manifest?.seed ?? '',
@@ -79,12 +80,12 @@ export async function readMeasuredRun(
     ...(statistics?.warmUp && { hasSettled: statistics.warmUp.hasSettled }),
     ...(record.faults.some(isUnfinishedFailover) && { hasUnfinishedFailover: true }),
     setup: manifest && describeRunLoad(manifest),
+    promise: readPromise(manifest),
+    coverage: isComplete ? measureCoverage(manifest, bench) : undefined,
+    kneeLimitedBy,
     ...(figures && {
       emptyReadShare: figures.emptyReadShare,
-      limit:
-        bench?.knees.some((knee) => isLimitedByConnections(bench.figures, knee)) === true
-          ? 'connections'
-          : findThroughputLimit(figures),
+      limit: kneeLimitedBy === 'connections' ? kneeLimitedBy : findThroughputLimit(figures),
       drift: bench?.knees.length === 0 ? findDrift(figures) : undefined,
     }),
   };

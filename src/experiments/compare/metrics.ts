@@ -98,6 +98,11 @@ export function isThroughputMetric(name: string): boolean {
   return /^rate\b/.test(name);
 }
 
+/** Returns whether a metric is the rate that a search has found, or the part of one function in it. */
+export function isKneeMetric({ resolution }: MetricDefinition): boolean {
+  return resolution !== undefined;
+}
+
 /** Returns whether a metric name such as `visibility(p99)` denotes a replication lag. */
 export function isLagMetric(name: string): boolean {
   return /^\s*(?:staleness|visibility)\b/.test(name);

@@ -1,11 +1,27 @@
+import { basename, join } from 'node:path';
 import {
   compareRuns,
   hasMetricValues,
   type MeasuredRun,
   runsOfVariant,
+  withDoubt,
 } from './comparison-report.ts';
 import { planRunPair, type SeriesRunner, type SeriesRunSpec } from './series.ts';
-import { type ComparisonResult, describeVerdict, type StopReason } from './result.ts';
+import {
+  type ComparisonResult,
+  describeVerdict,
+  findDisqualifiedWinner,
+  type StopReason,
+} from './result.ts';
+import {
+  ALWAYS_CONFIRMING_MAX_TIME_NS,
+  CONFIRMATION_DIRECTORY,
+  CONFIRMATION_SECONDS,
+  findExtraTimeNs,
+  findLeader,
+  judgeLongRuns,
+  lengthenRuns,
+} from './confirmation.ts';
 import type { ComparisonPlan } from './plan.ts';
 import { isTradeOffSuspected } from './trade-off.ts';
 import type { BaselineRuns } from './baseline-file.ts';
@@ -27,6 +43,11 @@ export interface ComparisonOptions {
   readonly baseline?: BaselineRuns | undefined;
 }
 
+export type PairRunner = Pick<
+  SeriesRunner,
+  'control' | 'measureRun' | 'measureSimultaneously' | 'shouldKeepRun'
+>;
+
 interface PairLocation {
   readonly seed: string;
   /** The directory of the comparison. */
@@ -35,9 +56,12 @@ interface PairLocation {
   readonly folders: readonly [string, string];
 }
 
-/** Runs pairs until the result is conclusive, the time is up, or a variant keeps failing. */
+/**
+ * Runs pairs until the result is conclusive, the time is up, or a variant keeps failing. A winner is
+ * then confirmed by long runs, if the time allows.
+ */
 export async function runPairsUntilConclusive(
-  series: SeriesRunner,
+  series: PairRunner,
   options: ComparisonOptions,
   location: PairLocation,
 ): Promise<ComparisonResult> {
@@ -60,6 +84,8 @@ export async function runPairsUntilConclusive(
       ? 'time-block'
       : 'cluster',
   });
+  // The stored runs of a baseline cannot be repeated.
+  const extraNs = baseline === undefined ? findExtraTimeNs(plan.variants) : 0;
   await markUnfinished(location.root, 'comparison');
   for (let pair = 1; ; pair++) {
     if (pair > (baseline?.runs.length ?? Infinity)) return ended({ type: 'all-read' });
@@ -80,12 +106,67 @@ export async function runPairsUntilConclusive(
     pairNs = elapsedNs() / pair;
     const result = ended({ type: 'known' });
     sendNote(control, `pair ${pair}  ${describeVerdict(result)}\n`);
-    const { isDone, answer } = result.report.primary.comparison;
-    const isTimeUp = elapsedNs() >= maxTime.ns;
-    if (isDone && (isTimeUp || !isTradeOffSuspected(result.report)))
-      return answer === 'unknown' ? ended({ type: 'too-many' }) : result;
-    if (isTimeUp) return ended({ type: 'time', maxTime: maxTime.text });
+    const { primary } = result.report;
+    const { isDone, answer } = primary.comparison;
+    const needsLongRuns =
+      extraNs > 0 &&
+      findLeader(primary) !== undefined &&
+      findDisqualifiedWinner(result, primary) === undefined;
+    const spareNs = maxTime.ns - elapsedNs() - (pairNs + extraNs);
+    const confirms = needsLongRuns && (spareNs >= 0 || maxTime.ns >= ALWAYS_CONFIRMING_MAX_TIME_NS);
+    // A more precise estimate is worth less than the confirmation that it would crowd out.
+    const isTimeUp = elapsedNs() >= maxTime.ns || (confirms && spareNs < pairNs);
+    if (!isTimeUp && (!isDone || isTradeOffSuspected(result.report))) continue;
+    if (isDone && answer === 'unknown' && primary.doubt === undefined)
+      return ended({ type: 'too-many' });
+    const final = isDone ? result : ended({ type: 'time', maxTime: maxTime.text });
+    if (confirms) return confirmWinner(series, options, location, final);
+    return needsLongRuns ? { ...final, confirmation: { type: 'no-time', runs: [] } } : final;
   }
+}
+
+async function confirmWinner(
+  series: PairRunner,
+  options: ComparisonOptions,
+  location: PairLocation,
+  result: ComparisonResult,
+): Promise<ComparisonResult> {
+  const { control } = series;
+  const { names, report } = result;
+  const [base, other] = options.plan.variants;
+  const plan = { ...options.plan, variants: [lengthenRuns(base), lengthenRuns(other)] as const };
+  // The directory of a variant holds only runs that can be compared again.
+  const move = (folder: string): string =>
+    join(location.root, CONFIRMATION_DIRECTORY, basename(folder));
+  const folders = [move(location.folders[0]), move(location.folders[1])] as const;
+  const pair = result.runs.length / 2 + 1;
+  sendNote(control, `pair ${pair}  confirming the winner with runs of ${CONFIRMATION_SECONDS} s\n`);
+  const runs: MeasuredRun[] = [];
+  for await (const finished of performPair(
+    series,
+    { ...options, plan },
+    { ...location, folders },
+    pair,
+  )) {
+    const kept = finished.filter((run) => series.shouldKeepRun(run));
+    runs.push(...kept);
+    await reportNewFindings(
+      control,
+      location.root,
+      { names, runs: [...result.runs, ...runs] },
+      kept,
+    );
+    if (control.signal.aborted)
+      return {
+        ...result,
+        ending: { type: 'interrupted' },
+        confirmation: { type: 'unfinished', runs },
+      };
+  }
+  const confirmation = judgeLongRuns(report.primary, runs, options.precision);
+  if (confirmation.type === 'agrees') return { ...result, confirmation };
+  const primary = withDoubt(report.primary, { type: 'unconfirmed' });
+  return { ...result, report: { ...report, primary }, confirmation };
 }
 
 /** Saves and prints the failures of runs that have just ended, so that a kill cannot lose them. */
@@ -110,7 +191,7 @@ export async function reportNewFindings(
 
 /** Yields the runs of a pair as they finish. */
 async function* performPair(
-  series: SeriesRunner,
+  series: PairRunner,
   { plan, baseline }: ComparisonOptions,
   { seed, folders }: PairLocation,
   pair: number,

@@ -22,7 +22,23 @@ import {
   findDisqualifyingReason,
 } from './correctness.ts';
 import { failsMoreOften, sumOperations } from './error-rate.ts';
-import { describeTradeOff, findTradeOff, type TradeOff } from './trade-off.ts';
+import {
+  describeTradeOff,
+  findSignificantMetrics,
+  findTradeOff,
+  listDifferences,
+  NAMED_METRICS_MAX,
+  type TradeOff,
+} from './trade-off.ts';
+import { KNEE_LIMIT_TEXTS } from '../../report/bench.ts';
+import {
+  type Confirmation,
+  CONFIRMATION_SECONDS,
+  describeLongRuns,
+  findLeader,
+} from './confirmation.ts';
+import { describeCoverage, findTypicalCoverage } from './coverage.ts';
+import { describePromiseDifferences, findPromise } from './promises.ts';
 import { plural } from '../../lib/text.ts';
 import { describeGainAndPrice, invertChange } from './decision.ts';
 import { describeSmallLoad, listLoadWarnings } from './load-text.ts';
@@ -60,6 +76,8 @@ export interface ComparisonResult {
   readonly ending: StopReason;
   /** The mean duration of a pair; undefined if no pair was run. */
   readonly pairNs: number | undefined;
+  /** Present if the pairs had a winner that long runs can check. */
+  readonly confirmation?: Confirmation;
   readonly warnings?: readonly string[];
   /** The seed from which those of the pairs derive. Absent if stored runs are compared. */
   readonly seed?: string;
@@ -139,41 +157,105 @@ function describeDisturbances({ names, runs, report }: ComparisonResult): readon
   ];
 }
 
-/** Formats the answer, taking disqualifications, error rates and trade-offs into account. */
+/** Formats the answer, followed by its trade-off and the other metrics that are significantly worse. */
 export function describeVerdict(result: ComparisonResult): string {
-  const { names, report, pairNs } = result;
-  const { primary } = report;
-  const veto = findDisqualifiedWinner(result, primary);
-  if (veto !== undefined) {
-    return `${names[veto.variant]} leads in ${primary.metric.title}, but is disqualified: ${veto.why}`;
-  }
-  const errors =
-    classifyComparison(primary) === 'worse' ? undefined : describeErrorRegression(result);
-  if (errors !== undefined) return `worse: ${errors}`;
-  const answer = describeMetricComparison(primary, pairNs);
-  const tradeOff = findQualifiedTradeOff(result);
-  return tradeOff === undefined ? answer : `${answer}; ${describeTradeOff(tradeOff, primary)}`;
+  const { primary } = result.report;
+  const overruled = describeOverruledAnswer(result);
+  const tradeOff = overruled === undefined ? findQualifiedTradeOff(result) : undefined;
+  // A trade-off names the side on which the primary metric is not.
+  const isNamed = tradeOff !== undefined && !tradeOff.worse.includes(primary);
+  const worse = isNamed ? [] : listOtherWorseMetrics(result);
+  return [
+    overruled ?? describeAnswer(result, result.pairNs),
+    ...(tradeOff === undefined ? [] : [describeTradeOff(tradeOff, primary)]),
+    ...(worse.length === 0 ? [] : [`significantly worse in ${listDifferences(worse)}`]),
+  ].join('; ');
 }
 
-/** Names the best variant with its gain and its price, or else the limit of "no difference". */
+/** A disqualification or a higher error rate replaces the answer of the primary metric. */
+function describeOverruledAnswer(result: ComparisonResult): string | undefined {
+  const { primary } = result.report;
+  const veto = findDisqualifiedWinner(result, primary);
+  if (veto !== undefined)
+    return `${result.names[veto.variant]} leads in ${primary.metric.title}, but is disqualified: ${veto.why}`;
+  const errors =
+    classifyComparison(primary) === 'worse' ? undefined : describeErrorRegression(result);
+  return errors && `worse: ${errors}`;
+}
+
+/** Formats the answer of the primary metric, with the reason why its estimate decides nothing. */
+export function describeAnswer(result: ComparisonResult, pairNs?: number): string {
+  const { names, report, confirmation } = result;
+  const answer = describeMetricComparison(report.primary, pairNs);
+  const { doubt } = report.primary;
+  if (doubt?.type === 'lower-bound')
+    return `${answer}; the knee of ${names[doubt.variant]} is a lower bound, because ${KNEE_LIMIT_TEXTS[doubt.limitedBy]}`;
+  if (confirmation?.type !== 'disagrees') return answer;
+  return `${answer}; the runs of ${CONFIRMATION_SECONDS} s disagree: ${describeLongRuns(confirmation, report.primary, names)}`;
+}
+
+/** Returns the secondary metrics in which the second variant is significantly worse than a valid reference. */
+export function listOtherWorseMetrics(result: ComparisonResult): readonly MetricComparison[] {
+  return findSignificantMetrics(result.report).worse.filter(
+    (one) => one !== result.report.primary && findDisqualifiedWinner(result, one) === undefined,
+  );
+}
+
+/** Names the best variant with its gain and its price, and states the limits of the answer. */
 export function describeDecision(result: ComparisonResult): readonly string[] {
   const { names, runs, report } = result;
-  const answer = classifyComparison(report.primary);
+  const leader = findLeader(report.primary);
+  const winner = findDisqualifiedWinner(result, report.primary) ? undefined : leader;
+  const worse = listOtherWorseMetrics(result);
+  const variants = names.map((name, i) => ({ name, promise: findPromise(runsOfVariant(runs, i)) }));
+  return [
+    ...(leader === undefined ? describeOpenResult(result) : []),
+    ...(winner === undefined ? [] : [describeWinner(result, winner)]),
+    ...(worse.length > NAMED_METRICS_MAX
+      ? [`${names[1]} is significantly worse in ${listDifferences(worse, Infinity)}.`]
+      : []),
+    ...describePromiseDifferences(variants, winner === undefined ? undefined : names[winner]),
+    // A disqualification does not depend on the length of the runs.
+    ...(leader === winner ? describeCoveredTime(result) : []),
+  ];
+}
+
+function describeOpenResult({ names, runs, report }: ComparisonResult): readonly string[] {
   const sides = [runsOfVariant(runs, 0), runsOfVariant(runs, 1)];
-  if (answer === 'no difference' || answer === 'cannot tell') {
-    const vetoes = sides.flatMap((own, i) => {
-      const why = findDisqualifyingReason(own, sides.toSpliced(i, 1));
-      return why === undefined ? [] : `${names[i]} is disqualified: ${why}.`;
-    });
-    return [...vetoes, ...(answer === 'no difference' ? describeSmallLoad(runs) : [])];
-  }
-  if (findDisqualifiedWinner(result, report.primary)) return [];
+  const vetoes = sides.flatMap((own, i) => {
+    const why = findDisqualifyingReason(own, sides.toSpliced(i, 1));
+    return why === undefined ? [] : `${names[i]} is disqualified: ${why}.`;
+  });
+  const isSame = classifyComparison(report.primary) === 'no difference';
+  return [...vetoes, ...(isSame ? describeSmallLoad(runs) : [])];
+}
+
+function describeWinner({ names, runs, report }: ComparisonResult, winner: 0 | 1): string {
   const changes = [report.primary, ...report.others].map(toChange);
-  return answer === 'better'
-    ? [`Best: ${names[1]}, with ${describeGainAndPrice(names[0], changes, sides.toReversed())}`]
-    : [
-        `Best: ${names[0]}, with ${describeGainAndPrice(names[1], changes.map(invertChange), sides)}`,
-      ];
+  const gain = describeGainAndPrice(
+    names[1 - winner] ?? '',
+    winner === 1 ? changes : changes.map(invertChange),
+    [runsOfVariant(runs, winner), runsOfVariant(runs, 1 - winner)],
+  );
+  return `Best: ${names[winner]}, with ${gain}`;
+}
+
+function describeCoveredTime(result: ComparisonResult): readonly string[] {
+  const { names, runs, report, confirmation, unit } = result;
+  if (confirmation?.type === 'agrees') {
+    const figures = describeLongRuns(confirmation, report.primary, names);
+    return [`Confirmed by one run of ${CONFIRMATION_SECONDS} s each: ${figures}.`];
+  }
+  const remedy = {
+    disagrees: `--duration ${CONFIRMATION_SECONDS}s bases the estimate on long runs`,
+    unfinished: 'the confirmation by long runs was interrupted',
+    'no-time': `--max-time 5m allows a confirmation by runs of ${CONFIRMATION_SECONDS} s`,
+  };
+  return describeCoverage(
+    findTypicalCoverage(runs),
+    unit === 'cluster',
+    confirmation && remedy[confirmation.type],
+  );
 }
 
 /** A disqualified variant is not better in any metric, so it offers no trade-off. */
@@ -198,9 +280,8 @@ export function findDisqualifiedWinner(
   { runs }: ComparisonResult,
   one: MetricComparison,
 ): { readonly variant: 0 | 1; readonly why: string } | undefined {
-  const answer = classifyComparison(one);
-  if (answer !== 'better' && answer !== 'worse') return undefined;
-  const variant = answer === 'better' ? 1 : 0;
+  const variant = findLeader(one);
+  if (variant === undefined) return undefined;
   const why = findDisqualifyingReason(runsOfVariant(runs, variant), [
     runsOfVariant(runs, 1 - variant),
   ]);
@@ -212,6 +293,7 @@ function describeStopReason({ ending, report, precision, names, unit }: Comparis
   const counted = `${plural(pairs, 'pair')} of ${unit === 'cluster' ? 'runs' : 'time blocks'}`;
   switch (ending.type) {
     case 'known':
+      if (report.primary.doubt !== undefined) return `undecided after ${counted}`;
       return `conclusive after ${counted} (--precision ${100 * precision}%)`;
     case 'too-many':
       return `inconclusive after ${counted}: try a larger --precision or a longer --duration`;

@@ -1,4 +1,5 @@
 import { usageError } from '../../lib/failure-message.ts';
+import { shellQuote } from '../../lib/text.ts';
 import { canProbe, mayLag } from '../bench/visibility-probe.ts';
 import { whyNoStalenessMetric } from '../../plan/lag-measurement.ts';
 import { parseLagMetric } from './lag-metrics.ts';
@@ -88,6 +89,6 @@ function parseMetricInScope(text: string, { functions, pace }: MetricScope): Met
     why:
       `valid metrics are latencies, ok, errors, rate, cpu, ${pace === undefined ? 'unavailable, leaderless, ' : ''}elections, ` +
       `staleness(p99), visibility(p99) and, with --knee, knee; the operations are ${functions.join(', ')}`,
-    fix: "for example --metric p99, --metric 'p50(read)' or --metric rate",
+    fix: `for example --metric p99, --metric ${shellQuote(`p50(${functions.at(-1) ?? '*'})`)} or --metric rate`,
   });
 }

@@ -89,12 +89,13 @@ export function listVariantWarnings(variants: readonly VariantRunOptions[]): rea
 /** Returns the command line, without `gong`, that performs one run of a variant. */
 export function templateToArgs({ options, bench }: VariantRunOptions): readonly string[] {
   if (bench === undefined) return ['run', ...optionsToArgs(options)];
-  const { operations, connections, measuredMs, workloadFile } = bench.config;
+  const { operations, connections, measuredMs, workloadFile, knee } = bench.config;
   // A benchmark has other defaults than a comparison.
   const load = {
     ...bench.flags,
     ...(workloadFile === undefined && { operations: operations.map(({ name }) => name).join() }),
-    connections: connections.join(),
+    // A number would keep a search from adding connections.
+    ...(knee?.connectionsMax === undefined && { connections: connections.join() }),
   };
   const others = { duration: `${measuredMs}ms`, ...omitOptions(options, ['nemesis']) };
   return ['bench', ...loadFlagsToArgs(load), ...optionsToArgs(others)];

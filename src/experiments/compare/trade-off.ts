@@ -4,21 +4,27 @@ import type { MetricComparison, MetricComparisonSet } from './comparison-report.
 import { isMedianOfOneType } from './metrics.ts';
 
 /** A headline names at most this many metrics in each direction. */
-const NAMED_METRICS_MAX = 3;
+export const NAMED_METRICS_MAX = 4;
 /** A smaller estimated change of one type of operation does not prolong a comparison. */
 const SUSPECTED_FACTOR_MIN = 1.25;
 
 /** The metrics in which the second variant differs significantly, largest difference first. */
 export type TradeOff = Readonly<Record<'better' | 'worse', readonly MetricComparison[]>>;
 
-/** Returns undefined unless one metric is significantly better and another significantly worse. */
-export function findTradeOff({ primary, others }: MetricComparisonSet): TradeOff | undefined {
+export function findSignificantMetrics({ primary, others }: MetricComparisonSet): TradeOff {
   const significant = [primary, ...others.filter(({ isSignificant }) => isSignificant)].toSorted(
     (a, b) => Math.abs(logWorsening(b)) - Math.abs(logWorsening(a)),
   );
-  const better = significant.filter((one) => classifyComparison(one) === 'better');
-  const worse = significant.filter((one) => classifyComparison(one) === 'worse');
-  return better.length > 0 && worse.length > 0 ? { better, worse } : undefined;
+  return {
+    better: significant.filter((one) => classifyComparison(one) === 'better'),
+    worse: significant.filter((one) => classifyComparison(one) === 'worse'),
+  };
+}
+
+/** Returns undefined unless one metric is significantly better and another significantly worse. */
+export function findTradeOff(report: MetricComparisonSet): TradeOff | undefined {
+  const sides = findSignificantMetrics(report);
+  return sides.better.length > 0 && sides.worse.length > 0 ? sides : undefined;
 }
 
 /**
@@ -27,11 +33,14 @@ export function findTradeOff({ primary, others }: MetricComparisonSet): TradeOff
  */
 export function describeTradeOff(tradeOff: TradeOff, primary: MetricComparison): string {
   const sides = [tradeOff.better, tradeOff.worse].filter((side) => !side.includes(primary));
-  return `trade-off: ${sides.map(listDifferences).join(', but ')}`;
+  return `trade-off: ${sides.map((side) => listDifferences(side)).join(', but ')}`;
 }
 
-function listDifferences(side: readonly MetricComparison[]): string {
-  const named = side.slice(0, NAMED_METRICS_MAX).map((one) => {
+export function listDifferences(
+  side: readonly MetricComparison[],
+  countMax: number = NAMED_METRICS_MAX,
+): string {
+  const named = side.slice(0, countMax).map((one) => {
     return `${one.metric.title} ${describeChange({ ...toChange(one), low: null, high: null }, '')}`;
   });
   const more = side.length - named.length;

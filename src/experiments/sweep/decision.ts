@@ -1,5 +1,8 @@
 import type { Change } from '../compare/answer.ts';
 import { describeGainAndPrice } from '../compare/decision.ts';
+import { describeCoverage, findTypicalCoverage } from '../compare/coverage.ts';
+import { describePromiseDifferences } from '../compare/promises.ts';
+import { KNEE_LIMIT_TEXTS } from '../../report/bench.ts';
 import { describeSmallLoad } from '../compare/load-text.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
 import { CombinationComparer } from './differences.ts';
@@ -9,12 +12,16 @@ import { runsOfVariant } from '../compare/comparison-report.ts';
 
 /**
  * Returns, for each load, the best combination with its gain and its price. Both refer to the
- * reference, or to the runner-up if the reference is the best or is disqualified.
+ * reference, or to the runner-up if the reference is the best or is disqualified. The differences in
+ * promises and the covered time follow.
+ *
+ * @param isFresh - whether each run has started its own cluster
  */
 export function describeSweepDecision(
   combinations: readonly CombinationReport[],
   runs: readonly SweepRun[],
   metrics: readonly MetricDefinition[],
+  isFresh: boolean,
 ): readonly string[] {
   const [deciding] = metrics;
   const indexOf = (one: CombinationReport): number => combinations.indexOf(one);
@@ -51,10 +58,24 @@ export function describeSweepDecision(
     const tied =
       ties.length > 2 ? `${ties.length} other combinations` : ties.map(nameOf).join(' or ');
     const lead = `No winner${scope}: ${nameOf(best)} is not significantly better than ${tied}.`;
+    const [bound] = ties.flatMap((one) => {
+      const limit = comparer.findLowerBoundCause(indexOf(one), deciding);
+      return limit === undefined
+        ? []
+        : `The knee of ${nameOf(one)} is a lower bound, because ${KNEE_LIMIT_TEXTS[limit]}.`;
+    });
+    if (bound !== undefined) return `${lead} ${bound}`;
     return rest.every(({ rank }) => rank === best.rank) ? lead : `${lead} It leads with ${gain}`;
   });
   const isOpen = lines.length > 0 && combinations.every(({ isWinner }) => !isWinner);
-  return [...lines, ...(isOpen ? describeSmallLoad(runs) : [])];
+  return [
+    ...lines,
+    ...Map.groupBy(combinations, ({ load }) => load)
+      .values()
+      .flatMap((alike) => describePromiseDifferences(alike)),
+    ...(isOpen ? describeSmallLoad(runs) : []),
+    ...describeCoverage(findTypicalCoverage(runs), isFresh),
+  ];
 }
 
 export function pairEstimates(

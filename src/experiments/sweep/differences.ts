@@ -4,8 +4,14 @@ import {
   type PairedComparisonResult,
   SIGNIFICANCE_LEVEL,
 } from '../../analysis/statistics/comparison.ts';
-import { metricValues, runsOfVariant } from '../compare/comparison-report.ts';
-import { type MetricDefinition, metricFloor } from '../compare/metrics.ts';
+import {
+  findCountRounding,
+  findKneeLimitOfRuns,
+  metricValues,
+  runsOfVariant,
+} from '../compare/comparison-report.ts';
+import { isKneeMetric, type MetricDefinition, metricFloor } from '../compare/metrics.ts';
+import type { KneeLimit } from '../../analysis/statistics/load-measurement.ts';
 import type { SweepRun } from './sweep-run.ts';
 import { estimateValues, type ValueEstimates } from '../compare/estimates.ts';
 
@@ -42,6 +48,7 @@ export class CombinationComparer {
       alpha: this.#alpha,
       isFixedSample: true,
       resolution: metric.resolution,
+      rounding: findCountRounding(this.#runs, metric),
     });
   }
 
@@ -60,8 +67,16 @@ export class CombinationComparer {
   beatsAll(combination: number, rivals: readonly number[], metric: MetricDefinition): boolean {
     const better = metric.isLowerBetter ? 'less' : 'greater';
     const beats = (rival: number): boolean =>
-      this.compare(rival, combination, metric).answer === better;
+      this.compare(rival, combination, metric).answer === better &&
+      this.findLowerBoundCause(rival, metric) === undefined;
     return rivals.length > 0 && rivals.every(beats);
+  }
+
+  /** Returns why the value of a combination is only a lower bound, which no other one can beat. */
+  findLowerBoundCause(combination: number, metric: MetricDefinition): KneeLimit | undefined {
+    return isKneeMetric(metric)
+      ? findKneeLimitOfRuns(runsOfVariant(this.#runs, combination))
+      : undefined;
   }
 
   /** Returns the ratios to the reference by repetition; undefined for the reference itself. */

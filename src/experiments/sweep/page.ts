@@ -163,7 +163,7 @@ function renderTradeOff(result: SweepResult): readonly Markup[] {
   if (!charts.some(hasSeveralPoints)) return [];
   const titles = new Intl.ListFormat('en').format(tradeOff.metrics.map(({ title }) => title));
   return [
-    `The Pareto front has the combinations that no other one beats in one metric without losing in another: ${titles}. It is based on the estimates, and is not tested for significance.`,
+    `The Pareto front has the combinations that no other one beats in one metric without losing in another: ${titles}. A combination with a weaker promise beats none with a stronger one. The front is based on the estimates, and is not tested for significance.`,
     ...renderChartsFolded(charts),
   ];
 }

@@ -36,7 +36,7 @@ export function summarizeSweep(
   const unit = namesRunningCluster(parseStoredArgs(args).options) ? 'time-block' : 'cluster';
   const names = planned.map(({ name }) => name);
   return {
-    decision: describeSweepDecision(combinations, runs, metrics),
+    decision: describeSweepDecision(combinations, runs, metrics, unit === 'cluster'),
     setup: listLoadLines(names, runs),
     warnings: listLoadWarnings(names, runs),
     metrics,

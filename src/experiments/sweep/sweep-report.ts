@@ -19,6 +19,8 @@ import {
 } from '../compare/correctness.ts';
 import { sumOperations } from '../compare/error-rate.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
+import { findPromise, listWeakerPromises, type RunPromise } from '../compare/promises.ts';
+import type { KneeLimit } from '../../analysis/statistics/load-measurement.ts';
 import type { NamedRunArgs } from '../compare/variants.ts';
 import { CombinationComparer } from './differences.ts';
 import { includeFailedReferences, type SweepRun } from './sweep-run.ts';
@@ -36,6 +38,8 @@ export interface CombinationEstimate {
   readonly isAbsolute: boolean;
   /** For the result of a search: its 95 % confidence interval, including the resolution. */
   readonly interval?: readonly [number, number] | undefined;
+  /** Present if that result is only a lower bound. It then has no interval. */
+  readonly limitedBy?: KneeLimit | undefined;
 }
 
 /** One choice from each dimension of a sweep. */
@@ -56,6 +60,7 @@ export interface CombinationReport extends CombinationLabels {
   /** The position by the estimate of the deciding metric, from 1; null if disqualified or unmeasured. */
   readonly rank: number | null;
   readonly operations: OperationCounts | null;
+  readonly promise?: RunPromise | undefined;
   /** Why the combination cannot be Pareto-optimal; null if it can. */
   readonly disqualified: string | null;
   /** Whether the estimates are Pareto-optimal among the combinations with the same load. */
@@ -130,6 +135,7 @@ export function buildCombinationReports(
           ? 1 + rivals.filter((rival) => costOf(rival) < costOf(variant)).length
           : null,
       operations: sumOperations(combinationRuns),
+      promise: findPromise(combinationRuns),
       disqualified: disqualifications[variant] ?? null,
       isBest: false,
       isWinner:
@@ -161,10 +167,13 @@ function estimateCombinations(
       const { estimates, isAbsolute } = comparer.estimate(alike, metric);
       for (const [i, variant] of alike.entries()) {
         const value = estimates[i] ?? null;
+        const limitedBy = comparer.findLowerBoundCause(variant, metric);
         all[variant]?.push({
           value,
           isAbsolute,
-          interval: findSearchInterval(value, runsOfVariant(runs, variant), metric),
+          ...(limitedBy === undefined
+            ? { interval: findSearchInterval(value, runsOfVariant(runs, variant), metric) }
+            : { limitedBy }),
         });
       }
     }
@@ -202,6 +211,15 @@ function findParetoOptimal(
   return findParetoFront(
     measured.filter(({ disqualified }) => disqualified === null),
     ({ estimates }) => metricIndexes.map((metricIndex) => estimates[metricIndex]?.value ?? null),
+    canDominate,
+  );
+}
+
+/** Better figures outweigh neither a weaker promise nor a rate that is only a lower bound. */
+export function canDominate(one: CombinationReport, other: CombinationReport): boolean {
+  return (
+    listWeakerPromises(one.promise, other.promise).length === 0 &&
+    other.estimates[0]?.limitedBy === undefined
   );
 }
 
@@ -229,17 +247,22 @@ function computeMedianAndRange(
  * Returns the Pareto front: the items that no other item dominates.
  *
  * @param getCosts - lower is better in each cost. An item with a null cost is excluded
+ * @param isEligible - whether lower costs suffice for one item to dominate another
  */
 export function findParetoFront<T>(
   items: readonly T[],
   getCosts: (item: T) => readonly (number | null)[],
+  isEligible: (one: T, other: T) => boolean = () => true,
 ): readonly T[] {
   const known = items.flatMap((item) => {
     const costs = getCosts(item);
     return costs.every((cost) => cost !== null) ? [{ item, costs }] : [];
   });
   return known
-    .filter(({ costs }) => !known.some((other) => paretoDominates(other.costs, costs)))
+    .filter(
+      ({ item, costs }) =>
+        !known.some((other) => paretoDominates(other.costs, costs) && isEligible(other.item, item)),
+    )
     .map(({ item }) => item);
 }
 

@@ -42,10 +42,13 @@ export function buildEstimateTable(result: SweepResult): TableBlock {
 
 function estimateCell(
   metric: MetricDefinition,
-  { value, interval }: Partial<CombinationEstimate> = {},
+  { value, interval, limitedBy }: Partial<CombinationEstimate> = {},
 ): TableCell {
   const range = interval === undefined ? '' : ` (${interval.map(Math.round).join(' to ')})`;
-  return { ...metricCell(metric, value), content: `${formatMetricValue(metric, value)}${range}` };
+  return {
+    ...metricCell(metric, value),
+    content: `${limitedBy === undefined ? '' : 'at least '}${formatMetricValue(metric, value)}${range}`,
+  };
 }
 
 function listFailures({ correctness: { violated }, failed }: CombinationReport): readonly string[] {

@@ -2,7 +2,12 @@ import type { Chart, ChartPoint } from '../../report/browser/chart-data.ts';
 import { formatMetricValue } from '../compare/answer.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
 import { metricAxis } from '../compare/run-views.ts';
-import { type CombinationReport, findParetoFront, selectParetoMetrics } from './sweep-report.ts';
+import {
+  canDominate,
+  type CombinationReport,
+  findParetoFront,
+  selectParetoMetrics,
+} from './sweep-report.ts';
 import { listShownMetrics, type SweepResult } from './text.ts';
 
 /** The metrics that are weighed against the deciding one, in order of preference. */
@@ -43,6 +48,7 @@ export function findTradeOff(result: SweepResult): TradeOff {
     findParetoFront(
       rivals.filter(({ disqualified }) => disqualified === null),
       costsOf,
+      canDominate,
     ),
   );
   return { metrics, front: new Set(fronts) };

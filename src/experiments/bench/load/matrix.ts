@@ -4,7 +4,7 @@ import type {
   ThroughputKnee,
 } from '../../../analysis/statistics/load-measurement.ts';
 import type { Target } from '../../../contracts/target.ts';
-import { type LatencyBound, KneeSearch } from './knee.ts';
+import { findKnee, type LatencyBound } from './knee.ts';
 import { type BenchCombination, measureCombination, type MeasureOptions } from './measure.ts';
 import type { BenchOperation } from './operations.ts';
 import type { LoadPhase } from './populate.ts';
@@ -67,15 +67,19 @@ async function findThroughputKnee(
   options: MatrixOptions,
 ): Promise<void> {
   const { signal, onFigures, knees } = options;
-  const search = new KneeSearch(bound, combination.ratePerSecond ?? KNEE_SEARCH_START_RATE);
-  for (let rate = search.nextRate; rate !== undefined; rate = search.nextRate) {
-    const figures = await measureCombination({ ...combination, ratePerSecond: rate }, options);
-    if (signal.aborted) return countAsUnmeasured(figures, options);
-    onFigures(figures);
-    search.recordMeasurement(figures);
-  }
-  const { operation, connections } = combination;
-  knees.push({ operation: operation.name, connections, ...search.result });
+  const knee = await findKnee({
+    bound,
+    firstPerSecond: combination.ratePerSecond ?? KNEE_SEARCH_START_RATE,
+    connections: combination.connections,
+    async measure(ratePerSecond, connections) {
+      const load = { ...combination, ratePerSecond, connections };
+      const figures = await measureCombination(load, options);
+      if (signal.aborted) countAsUnmeasured(figures, options);
+      else onFigures(figures);
+      return signal.aborted ? undefined : figures;
+    },
+  });
+  if (knee !== undefined) knees.push({ operation: combination.operation.name, ...knee });
 }
 
 /** Runs each operation unmeasured, so that JIT compilation is done before the measurements. */
