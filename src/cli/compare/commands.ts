@@ -37,7 +37,11 @@ export function addCompareCommand(context: CommandContext): void {
     .option('--precision <share>', 'smallest relative difference to detect, from 0.5% to 50%', '5%')
     .option('--sequential', SEQUENTIAL_HELP)
     .option('--simultaneous', SIMULTANEOUS_HELP)
-    .option('--max-time <time>', 'start no new pair of runs after this time', '10m')
+    .option(
+      '--max-time <time>',
+      'start no new pair of runs after this time, except to confirm a winner',
+      '10m',
+    )
     .option(
       '--duration <time>',
       'measured time of each run (default: 2s; 5s if sequential; at least 12s with faults)',

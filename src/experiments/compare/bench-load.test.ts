@@ -1,6 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 import { splitArgs } from '../../lib/text.ts';
+import { compareRuns } from './comparison-report.ts';
+import { selectMetrics } from './select-metrics.ts';
 import { describeDecision, describeVerdict, listDetailLines } from './result.ts';
 import { sampleComparison } from './testing/sample-comparison.ts';
 
@@ -17,6 +19,9 @@ test.for([
   ['--keys 5000 --value-size 1KiB', 0, /5000 keys, uniform; values of 1 KiB/],
   ['--connections 4', 0, /sequential, because two data sets/],
   ["--knee 'p99 < 9ms'", 0, /highest rate with p99 < 9ms/],
+  ["--knee 'p99 < 9ms'", 0, /connections 64 \(up to 1024 if they help\)/],
+  ["--knee 'p99 < 9ms' --value-size 1MiB", 0, /connections 64 \(up to 128 /],
+  ["--knee 'p99 < 9ms' --connections 64", 0, /connections 64, /],
   ["--metric 'visibility(p99)'", 0, /sequential/],
   ["--metric 'staleness(p99)' --workload counter", 64, /GONG-E344/],
   ['--keys 9 --metric knee', 64, /GONG-E344/],
@@ -83,4 +88,41 @@ test('a variant whose reads find no value does not win, and excused losses are a
   expect(
     describeDecision(compare({ excused: [{ kind: 'lost-write', count: 1 }] })).join(),
   ).toContain('Price: excused anomalies (lost-write)');
+});
+
+test.for([
+  [400, 1, /^cannot tell from .*; the knee of new is a lower bound, because all of Gong's conn/],
+  [1000, 1, /^cannot tell from .*; the knee of new is a lower bound/],
+  [3000, 0, /^cannot tell from .*; the knee of old is a lower bound/],
+  [3000, 1, /^better: /],
+  [400, 0, /^worse: /],
+] as const)(
+  'a knee of %i/s against 1000/s, with a lower bound in variant %i',
+  ([knee, bound, text]) => {
+    const sample = sampleComparison({
+      times: 1,
+      pairs: 9,
+      change: ({ variant }) => ({
+        values: { knee: variant === 0 ? 1000 : knee },
+        kneeLimitedBy: variant === bound ? 'connections' : undefined,
+      }),
+    });
+    const metrics = selectMetrics(undefined, { hasFaults: false, functions: [], pace: 'knee' });
+    const result = { ...sample, report: compareRuns(sample.runs, metrics, 0.05) };
+    expect(describeVerdict(result)).toMatch(text);
+    expect([describeVerdict(result), ...describeDecision(result)].join()).toContain('lower bound');
+  },
+);
+
+test('a saturated generator does not keep a closed loop from deciding', () => {
+  const change = () => ({ limit: 'generator' }) as const;
+  expect(describeVerdict(sampleComparison({ times: 2, pairs: 9, change }))).toMatch(/^worse: /);
+});
+
+test('a function of a mix has its metrics, whatever its name', () => {
+  const functions = ['mix', 'GET /a?b=(1, 2)', './order.sql'];
+  const scope = { hasFaults: false, functions, pace: 'open' } as const;
+  expect(selectMetrics('p99(GET /a?b=(1, 2))', scope).map(({ name }) => name)).toEqual(
+    expect.arrayContaining(['p99(GET /a?b=(1, 2))', 'p50(GET /a?b=(1, 2))', 'p50(./order.sql)']),
+  );
 });

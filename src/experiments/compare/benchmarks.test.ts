@@ -2,10 +2,19 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { LoadMeasurement } from '../../analysis/statistics/load-measurement.ts';
-import { makeCountsWithErrors, makeMeasurement } from '../bench/load/testing/figures.ts';
+import type {
+  LoadMeasurement,
+  ThroughputKnee,
+} from '../../analysis/statistics/load-measurement.ts';
+import {
+  EMPTY_COUNTS,
+  makeCountsWithErrors,
+  makeMeasurement,
+} from '../bench/load/testing/figures.ts';
 import { classifyComparison } from './answer.ts';
 import { compareBenchmarks } from './benchmarks.ts';
+import { describeVerdict } from './result.ts';
+import { sampleComparison } from './testing/sample-comparison.ts';
 
 type Throughputs = Readonly<Record<string, number>>;
 
@@ -16,24 +25,30 @@ async function compareStored(
   metric?: string,
   change = (one: LoadMeasurement) => one,
 ) {
-  const root = mkdtempSync(path.join(tmpdir(), 'gong-benchmarks-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
-  const store = (name: string, throughputs: Throughputs): readonly string[] => {
-    const figures = [1, 2, 3, 4, 5].flatMap((repetition) =>
+  const list = (throughputs: Throughputs): readonly LoadMeasurement[] =>
+    [1, 2, 3, 4, 5].flatMap((repetition) =>
       Object.entries(throughputs).map(([operation, center]) => {
         const perSecond = center * (1 + repetition / 300);
-        const one = makeMeasurement({ operation, repetition, perSecond }, 16e9 / perSecond);
-        return name === 'other' ? change(one) : one;
+        return makeMeasurement({ operation, repetition, perSecond }, 16e9 / perSecond);
       }),
     );
+  return compareResults({ figures: list(base) }, { figures: list(other).map(change) }, metric);
+}
+
+interface Results {
+  readonly figures: readonly LoadMeasurement[];
+  readonly knees?: readonly ThroughputKnee[];
+}
+
+async function compareResults(base: Results, other: Results, metric?: string) {
+  const root = mkdtempSync(path.join(tmpdir(), 'gong-benchmarks-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const store = (name: string, { figures, knees = [] }: Results): readonly string[] => {
     const json = { schema: 1, exit: 0, seed: '1', target: 'raft', verdict: { valid: true } };
     const directory = path.join(root, name);
     mkdirSync(directory);
     writeFileSync(path.join(directory, 'cluster.jsonl'), '');
-    writeFileSync(
-      path.join(directory, 'bench.json'),
-      JSON.stringify({ ...json, figures, knees: [] }),
-    );
+    writeFileSync(path.join(directory, 'bench.json'), JSON.stringify({ ...json, figures, knees }));
     return [directory];
   };
   const options = { metric, precision: 0.05, isForced: false };
@@ -91,4 +106,72 @@ test('a comparison names the loads that the load generator has limited', async (
     one.operation === 'read' ? { ...one, limit: { type: 'generator' } } : one,
   );
   expect(ending).toMatchObject({ generatorLimited: ['read, connections 16'] });
+});
+
+async function describeResults(...args: Parameters<typeof compareResults>): Promise<string> {
+  const sample = sampleComparison({ times: 1, pairs: 1 });
+  return describeVerdict({ ...sample, pairNs: undefined, ...(await compareResults(...args)) });
+}
+
+test.for([
+  [[150, 152, 152], [40, 40, 40], /^worse: .* 74 % lower/],
+  [[152, 152, 152], [40, 40, 40], /^worse: .* 74 % lower/],
+  [[900, 900, 900], [900, 900, 900], /^no difference/],
+  // One operation more in each repetition may be rounding.
+  [[10, 10, 10], [12, 12, 12], /^cannot tell/],
+] as const)('equal throughputs have an interval: %j against %j', async ([base, other, text]) => {
+  const toResults = (all: readonly number[]): Results => ({
+    figures: all.map((perSecond, i) =>
+      makeMeasurement({ perSecond, seconds: 0.5, repetition: i + 1 }),
+    ),
+  });
+  expect(await describeResults(toResults(base), toResults(other))).toMatch(text);
+});
+
+test.for(['update', 'PUT /a?b=(1, 2)'])(
+  'a regression of the rare function %s is named, and can decide',
+  async (name) => {
+    const toResults = (rareNs: number): Results => ({
+      figures: [1, 2, 3].map((repetition) => {
+        const part = (ns: number) => ({
+          ...EMPTY_COUNTS,
+          started: 1,
+          succeeded: 1,
+          histogram: makeMeasurement({}, ns * (1 + repetition / 500)).histogram,
+        });
+        const functions = { read: part(20e6), [name]: part(rareNs) };
+        return makeMeasurement(
+          { operation: 'mix', askedPerSecond: 1000, repetition, functions },
+          20e6,
+        );
+      }),
+    });
+    const sides = [toResults(20e6), toResults(200e6)] as const;
+    const [answer, addition] = (await describeResults(...sides)).split('; ');
+    expect(answer).toMatch(/^no difference above \d % in median latency/);
+    expect(addition).toContain(`significantly worse in median ${name} latency `);
+    expect(await describeResults(...sides, `p50(${name})`)).toMatch(/^worse: p50/);
+    expect(await describeResults(...sides, 'p50(read)')).toMatch(/^no difference/);
+  },
+);
+
+test('a stored knee that is a lower bound does not lose', async () => {
+  const toResults = (rate: number, limitedBy: 'generator' | null): Results => ({
+    figures: [1, 2, 3].map((repetition) => makeMeasurement({ askedPerSecond: rate, repetition })),
+    knees: [1, 2, 3].map((repetition) => ({
+      operation: 'write',
+      connections: 16,
+      repetition,
+      bound: 'p99 < 9ms',
+      keptPerSecond: rate,
+      brokenPerSecond: 1.09 * rate,
+      brokenBy: [],
+      limitedBy,
+    })),
+  });
+  const base = toResults(1000, null);
+  expect(await describeResults(base, toResults(400, null))).toMatch(/^worse/);
+  expect(await describeResults(base, toResults(400, 'generator'))).toMatch(
+    /^cannot tell.*lower bound/,
+  );
 });

@@ -323,6 +323,7 @@ async function listRepetitions(
       why: isLast && exit !== EXIT.pass ? why : null,
       countsByLoad: new Map(groups.map(({ name, repetitions }) => [name, repetitions[i]])),
       setup: record.manifest && describeRunLoad(record.manifest),
+      kneeLimitedBy: groups.flatMap(({ knees }) => knees[i]?.limitedBy ?? [])[0],
       promise: readPromise(record.manifest),
       coverage: measureCoverage(record.manifest, {
         figures: json.figures.filter(({ repetition = 1 }) => repetition === i + 1),

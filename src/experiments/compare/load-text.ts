@@ -82,6 +82,19 @@ export function describeSmallLoad(runs: readonly MeasuredRun[]): readonly string
   ];
 }
 
+/** Returns a sentence for each variant whose knee Gong itself has limited. */
+export function describeLowerBounds(
+  names: readonly string[],
+  runs: readonly MeasuredRun[],
+): readonly string[] {
+  return names.flatMap((name, variant) => {
+    const limit = findKneeLimitOfRuns(runsOfVariant(runs, variant));
+    return limit === undefined
+      ? []
+      : `The knee of ${name} is a lower bound, because ${KNEE_LIMIT_TEXTS[limit]}.`;
+  });
+}
+
 /** A single run may drift with the machine, so that warning needs most runs of a variant. */
 export function listLoadWarnings(
   names: readonly string[],

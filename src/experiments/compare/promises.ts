@@ -1,5 +1,5 @@
 /** Finds what one variant promises less than another. No run without faults can show that. */
-import { ALL_ISOLATION_LEVELS } from '../../../checker/index.ts';
+import { ALL_ISOLATION_LEVELS, includesIsolation } from '../../../checker/index.ts';
 import type { AnomalyKind, Weakness } from '../../contracts/anomaly.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import type { Manifest } from '../../results/manifest.ts';
@@ -83,13 +83,14 @@ export function listWeakerPromises(
 ): readonly string[] {
   if (own === undefined || rival === undefined) return [];
   const extra = own.allows.filter((one) => !rival.allows.some((other) => includes(other, one)));
-  const [level = -1, rivalLevel = -1] = [own, rival].map(({ isolation }) =>
-    ALL_ISOLATION_LEVELS.findIndex((one) => one === isolation),
+  const [level, rivalLevel] = [own, rival].map(({ isolation }) =>
+    ALL_ISOLATION_LEVELS.find((one) => one === isolation),
   );
-  const isWeaker = level >= 0 && level < rivalLevel;
+  const isWeaker =
+    level !== undefined && rivalLevel !== undefined && !includesIsolation(level, rivalLevel);
   return [
     ...new Set(extra.map(describeAllowedAnomaly)),
-    ...(isWeaker ? [`the isolation level is only ${own.isolation}`] : []),
+    ...(isWeaker ? [`the isolation level is ${level} instead of ${rivalLevel}`] : []),
   ];
 }
 

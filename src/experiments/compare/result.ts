@@ -41,7 +41,7 @@ import { describeCoverage, findTypicalCoverage } from './coverage.ts';
 import { describePromiseDifferences, findPromise } from './promises.ts';
 import { plural } from '../../lib/text.ts';
 import { describeGainAndPrice, invertChange } from './decision.ts';
-import { describeSmallLoad, listLoadWarnings } from './load-text.ts';
+import { describeLowerBounds, describeSmallLoad, listLoadWarnings } from './load-text.ts';
 
 export type StopReason =
   /** The result is conclusive. */
@@ -168,7 +168,7 @@ export function describeVerdict(result: ComparisonResult): string {
   return [
     overruled ?? describeAnswer(result, result.pairNs),
     ...(tradeOff === undefined ? [] : [describeTradeOff(tradeOff, primary)]),
-    ...(worse.length === 0 ? [] : [`significantly worse in ${listDifferences(worse)}`]),
+    ...(worse.length === 0 ? [] : [`significantly worse in ${listDifferences(worse, primary)}`]),
   ].join('; ');
 }
 
@@ -212,8 +212,11 @@ export function describeDecision(result: ComparisonResult): readonly string[] {
     ...(leader === undefined ? describeOpenResult(result) : []),
     ...(winner === undefined ? [] : [describeWinner(result, winner)]),
     ...(worse.length > NAMED_METRICS_MAX
-      ? [`${names[1]} is significantly worse in ${listDifferences(worse, Infinity)}.`]
+      ? [
+          `${names[1]} is significantly worse in ${listDifferences(worse, report.primary, Infinity)}.`,
+        ]
       : []),
+    ...(report.primary.doubt === undefined ? describeLowerBounds(names, runs) : []),
     ...describePromiseDifferences(variants, winner === undefined ? undefined : names[winner]),
     // A disqualification does not depend on the length of the runs.
     ...(leader === winner ? describeCoveredTime(result) : []),

@@ -31,7 +31,12 @@ function compare(read: number, write: number, { pairs = 10, noise = 0.01, failed
 
 test.each([
   [0.05, 3, 0, /^Better: median latency 61 % .*; trade-off: median write latency 20\d % higher$/],
-  [0.5, 8, 4, /^Worse: median latency 100 % .*; trade-off: median read latency 50 % lower$/],
+  [
+    0.5,
+    8,
+    4,
+    /^Worse: median latency 100 % .*; trade-off: median read latency 50 % lower; significantly worse in median write latency 700 % higher$/,
+  ],
   [0.5, 2, 0, /^No difference .*; trade-off: median read latency 50 % lower, but median write/],
 ])('the headline names the trade-off of reads × %f and writes × %f', (read, write, exit, text) => {
   const found = compare(read, write);

@@ -33,15 +33,20 @@ export function findTradeOff(report: MetricComparisonSet): TradeOff | undefined 
  */
 export function describeTradeOff(tradeOff: TradeOff, primary: MetricComparison): string {
   const sides = [tradeOff.better, tradeOff.worse].filter((side) => !side.includes(primary));
-  return `trade-off: ${sides.map((side) => listDifferences(side)).join(', but ')}`;
+  return `trade-off: ${sides.map((side) => listDifferences(side, primary)).join(', but ')}`;
 }
 
+/** Names the load of a stored benchmark only if it is not that of the primary metric. */
 export function listDifferences(
   side: readonly MetricComparison[],
+  primary: MetricComparison,
   countMax: number = NAMED_METRICS_MAX,
 ): string {
   const named = side.slice(0, countMax).map((one) => {
-    return `${one.metric.title} ${describeChange({ ...toChange(one), low: null, high: null }, '')}`;
+    const { ofLoad } = one.metric;
+    const { title } =
+      ofLoad !== undefined && ofLoad.load === primary.metric.ofLoad?.load ? ofLoad : one.metric;
+    return `${title} ${describeChange({ ...toChange(one), low: null, high: null }, '')}`;
   });
   const more = side.length - named.length;
   return `${named.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
@@ -52,7 +57,7 @@ export function listDifferences(
  * is conclusive after three pairs, when the wider intervals of the other metrics exclude little.
  */
 export function isTradeOffSuspected({ primary, others }: MetricComparisonSet): boolean {
-  if (primary.comparison.pairs >= ROBUST_SAMPLES_MIN) return false;
+  if (primary.comparison.pairs >= ROBUST_SAMPLES_MIN || primary.doubt !== undefined) return false;
   const answer = classifyComparison(primary);
   return others.some((one) => {
     const change = logWorsening(one);

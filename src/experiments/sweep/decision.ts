@@ -1,9 +1,9 @@
 import type { Change } from '../compare/answer.ts';
 import { describeGainAndPrice } from '../compare/decision.ts';
+import { CONFIRMATION_SECONDS } from '../compare/confirmation.ts';
 import { describeCoverage, findTypicalCoverage } from '../compare/coverage.ts';
 import { describePromiseDifferences } from '../compare/promises.ts';
-import { KNEE_LIMIT_TEXTS } from '../../report/bench.ts';
-import { describeSmallLoad } from '../compare/load-text.ts';
+import { describeLowerBounds, describeSmallLoad } from '../compare/load-text.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
 import { CombinationComparer } from './differences.ts';
 import type { CombinationReport } from './sweep-report.ts';
@@ -58,23 +58,29 @@ export function describeSweepDecision(
     const tied =
       ties.length > 2 ? `${ties.length} other combinations` : ties.map(nameOf).join(' or ');
     const lead = `No winner${scope}: ${nameOf(best)} is not significantly better than ${tied}.`;
-    const [bound] = ties.flatMap((one) => {
-      const limit = comparer.findLowerBoundCause(indexOf(one), deciding);
-      return limit === undefined
-        ? []
-        : `The knee of ${nameOf(one)} is a lower bound, because ${KNEE_LIMIT_TEXTS[limit]}.`;
-    });
-    if (bound !== undefined) return `${lead} ${bound}`;
     return rest.every(({ rank }) => rank === best.rank) ? lead : `${lead} It leads with ${gain}`;
   });
   const isOpen = lines.length > 0 && combinations.every(({ isWinner }) => !isWinner);
+  const coverage = findTypicalCoverage(runs);
+  const canConfirm =
+    coverage !== undefined &&
+    !coverage.isSearch &&
+    coverage.measuredSeconds < CONFIRMATION_SECONDS &&
+    combinations.some(({ isWinner }) => isWinner);
+  const remedy = canConfirm
+    ? `gong compare confirms a winner with runs of ${CONFIRMATION_SECONDS} s`
+    : undefined;
   return [
     ...lines,
+    ...describeLowerBounds(
+      combinations.map(({ name }) => name),
+      runs,
+    ),
     ...Map.groupBy(combinations, ({ load }) => load)
       .values()
       .flatMap((alike) => describePromiseDifferences(alike)),
     ...(isOpen ? describeSmallLoad(runs) : []),
-    ...describeCoverage(findTypicalCoverage(runs), isFresh),
+    ...describeCoverage(coverage, isFresh, remedy),
   ];
 }
 

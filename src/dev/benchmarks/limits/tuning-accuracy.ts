@@ -1,4 +1,6 @@
 import type { ComparisonDocument } from '../../../experiments/compare/document.ts';
+import { randomSeed } from '../../../plan/inputs.ts';
+import { makeRandom } from '../../../lib/prng.ts';
 import { createTempDirectory } from '../../acceptance/gong.ts';
 import { must, type Scenario } from '../../acceptance/scenario.ts';
 import { createJsonCaller, type SweepJson, THROTTLED_STORE } from '../../acceptance/tuning.ts';
@@ -22,6 +24,50 @@ export const tuningIdentical: Scenario = {
     }
     log(`${different} of ${count} comparisons found a difference`);
     must(different <= differentMax, 'too many comparisons were wrong');
+  },
+};
+
+export const tuningStalls: Scenario = {
+  name: 'tuning-stalls',
+  promise:
+    'a variant that stalls for a tenth of every 10 to 40 s never wins on p99 with --max-time 5m',
+  isLengthy: true,
+  async run({ id, isShort, log }) {
+    await using directory = await createTempDirectory();
+    const call = createJsonCaller(id, directory.path);
+    for (let i = 0; i < (isShort ? 1 : 8); i++) {
+      const seed = randomSeed();
+      const periodMs = Math.round(10_000 + 30_000 * makeRandom(seed).float());
+      const variants = `--variant 'steady: delayMs=200' --variant 'stalls: delayMs=40 stallEveryMs=${periodMs}'`;
+      const { primary, sentence } = await call<ComparisonDocument>(
+        `compare ${THROTTLED_STORE} ${variants} --operations write --keys 64 --rate 100/s --metric p99 --max-time 5m --seed ${seed}`,
+      );
+      log(`seed ${seed}, every ${periodMs} ms: ${sentence}`);
+      must(primary.low !== null, 'the comparison had too few pairs to find any winner');
+      must(primary.answer !== 'better', 'the variant that stalls has won');
+    }
+  },
+};
+
+export const tuningConnections: Scenario = {
+  name: 'tuning-connections',
+  promise:
+    'by --knee, a slow variant with three times the capacity wins, and does not lose with too few connections',
+  async run({ id, log }) {
+    await using directory = await createTempDirectory();
+    const variants = `--variant 'direct: capacity=400' --variant 'batched: delayMs=250 capacity=1200'`;
+    const line = `compare ${THROTTLED_STORE} ${variants} --operations write --keys 64 --knee 'p99 < 600ms' --rate 200/s --duration 1s --precision 20%`;
+    for (const [flags, answer] of [
+      ['', 'better'],
+      ['--connections 64', 'cannot tell'],
+    ]) {
+      const { primary, sentence } = await createJsonCaller(
+        id,
+        directory.path,
+      )<ComparisonDocument>(`${line} ${flags}`);
+      log(sentence);
+      must(primary.answer === answer && primary.low !== null, `the answer should be "${answer}"`);
+    }
   },
 };
 
