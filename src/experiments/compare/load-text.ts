@@ -6,12 +6,13 @@ import { formatPercent, plural } from '../../lib/text.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { type DataSet, describeDataSet } from '../bench/data-set.ts';
 import {
+  findKneeLimitOfRuns,
   hasMetricValues,
   type MeasuredRun,
   type RunLoad,
   runsOfVariant,
 } from './comparison-report.ts';
-import { BUSY_CONNECTIONS_WARNING } from '../bench/text.ts';
+import { KNEE_LIMIT_TEXTS } from '../../report/bench.ts';
 import { meanEmptyReadShare } from './correctness.ts';
 import { describeRoundTrips } from '../../report/subject-facts.ts';
 
@@ -32,10 +33,14 @@ export function describeRunLoad(run: RecordedLoad): RunLoad {
   const isOwn = read('ownLoad') !== '';
   const isolation = run.clientIsolation ?? run.isolation;
   const active: unknown = Reflect.get(Object(config['workload']), 'keys');
+  const added =
+    read('connectionsMax') === '' ? '' : ` (up to ${read('connectionsMax')} if they help)`;
   const parts = [
     isBench ? read('workloadFile') || read('entries') || read('operations') : run.workload,
     read('knee') === '' ? read('rate') || 'closed loop' : `highest rate with ${read('knee')}`,
-    isBench ? `connections ${read('connections')}` : plural(Number(read('concurrency')), 'client'),
+    isBench
+      ? `connections ${read('connections')}${added}`
+      : plural(Number(read('concurrency')), 'client'),
     `${formatDuration(parseDuration(read('duration')) ?? 0)} each`,
     plan.length === 0
       ? 'no faults'
@@ -85,6 +90,19 @@ export function describeSmallLoad(runs: readonly MeasuredRun[]): readonly string
   ];
 }
 
+/** Returns a sentence for each variant whose knee Gong itself has limited. */
+export function describeLowerBounds(
+  names: readonly string[],
+  runs: readonly MeasuredRun[],
+): readonly string[] {
+  return names.flatMap((name, variant) => {
+    const limit = findKneeLimitOfRuns(runsOfVariant(runs, variant));
+    return limit === undefined
+      ? []
+      : `The knee of ${name} is a lower bound, because ${KNEE_LIMIT_TEXTS[limit]}.`;
+  });
+}
+
 /** A single run may drift with the machine, so that warning needs most runs of a variant. */
 export function listLoadWarnings(
   names: readonly string[],
@@ -110,10 +128,12 @@ export function listLoadWarnings(
           }),
         ),
       ),
-      ...warn(
-        runs.filter(({ limit }) => limit === 'connections'),
-        BUSY_CONNECTIONS_WARNING,
-        0,
+      ...Object.entries(KNEE_LIMIT_TEXTS).flatMap(([limit, why]) =>
+        warn(
+          runs.filter((run) => findKneeLimitOfRuns([run]) === limit),
+          `the knee is a lower bound, because ${why}`,
+          0,
+        ),
       ),
       ...warn(
         runs.filter((run) => run.emptyReadShare !== undefined),
@@ -126,7 +146,7 @@ export function listLoadWarnings(
         0,
       ),
       ...warn(
-        runs.filter(({ limit }) => limit === 'generator'),
+        runs.filter(({ limit, kneeLimitedBy }) => limit === 'generator' && kneeLimitedBy !== limit),
         'the load generator was saturated, which can hide a difference; try more --workers',
       ),
       ...warn(

@@ -1,6 +1,9 @@
 import type { Change } from '../compare/answer.ts';
 import { describeGainAndPrice } from '../compare/decision.ts';
-import { describeSmallLoad } from '../compare/load-text.ts';
+import { CONFIRMATION_SECONDS } from '../compare/confirmation.ts';
+import { describeCoverage, findTypicalCoverage } from '../compare/coverage.ts';
+import { describePromiseDifferences } from '../compare/promises.ts';
+import { describeLowerBounds, describeSmallLoad } from '../compare/load-text.ts';
 import type { MetricDefinition } from '../compare/metrics.ts';
 import { CombinationComparer } from './differences.ts';
 import type { CombinationReport } from './sweep-report.ts';
@@ -9,12 +12,16 @@ import { runsOfVariant } from '../compare/comparison-report.ts';
 
 /**
  * Returns, for each load, the best combination with its gain and its price. Both refer to the
- * reference, or to the runner-up if the reference is the best or is disqualified.
+ * reference, or to the runner-up if the reference is the best or is disqualified. The differences in
+ * promises and the covered time follow.
+ *
+ * @param isFresh - whether each run has started its own cluster
  */
 export function describeSweepDecision(
   combinations: readonly CombinationReport[],
   runs: readonly SweepRun[],
   metrics: readonly MetricDefinition[],
+  isFresh: boolean,
 ): readonly string[] {
   const [deciding] = metrics;
   const indexOf = (one: CombinationReport): number => combinations.indexOf(one);
@@ -54,7 +61,27 @@ export function describeSweepDecision(
     return rest.every(({ rank }) => rank === best.rank) ? lead : `${lead} It leads with ${gain}`;
   });
   const isOpen = lines.length > 0 && combinations.every(({ isWinner }) => !isWinner);
-  return [...lines, ...(isOpen ? describeSmallLoad(runs) : [])];
+  const coverage = findTypicalCoverage(runs);
+  const canConfirm =
+    coverage !== undefined &&
+    !coverage.isSearch &&
+    coverage.measuredSeconds < CONFIRMATION_SECONDS &&
+    combinations.some(({ isWinner }) => isWinner);
+  const remedy = canConfirm
+    ? `gong compare confirms a winner with runs of ${CONFIRMATION_SECONDS} s`
+    : undefined;
+  return [
+    ...lines,
+    ...describeLowerBounds(
+      combinations.map(({ name }) => name),
+      runs,
+    ),
+    ...Map.groupBy(combinations, ({ load }) => load)
+      .values()
+      .flatMap((alike) => describePromiseDifferences(alike)),
+    ...(isOpen ? describeSmallLoad(runs) : []),
+    ...describeCoverage(coverage, isFresh, remedy),
+  ];
 }
 
 export function pairEstimates(
