@@ -60,7 +60,7 @@ export interface WorkloadDefinition<
       ? (context: OperationContext) => Json | undefined
       : never;
   };
-  /** The relative frequency of each function. The default is 1. */
+  /** The relative frequency of each function. The default is 1. With 0, a function runs only as `finalRead`. */
   readonly weights?: { readonly [Name in NoInfer<F>]?: number };
   /**
    * The function that reveals the state of a key without changing it. If `operations` lacks it, it runs

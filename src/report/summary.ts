@@ -3,7 +3,7 @@ import { formatDuration, formatTimeSinceStart } from '../lib/duration.ts';
 import type { StalenessReport } from '../analysis/staleness/report.ts';
 import { formatErrorSummary } from '../analysis/statistics/operation-counts.ts';
 import type { LatencyRow } from '../analysis/statistics/snapshot.ts';
-import { summarizeMeasurements } from '../analysis/statistics/bench-summary.ts';
+import { summarizeWithEntries } from '../analysis/statistics/bench-summary.ts';
 import {
   buildBenchSummaryTable,
   describeBenchHeadline,
@@ -154,7 +154,7 @@ function sanityChecksSection(results: readonly CheckResult[]): readonly string[]
 }
 
 function benchmarkSection(bench: StoredBenchmark, isUnchecked: boolean): readonly string[] {
-  const summaries = summarizeMeasurements(bench);
+  const summaries = summarizeWithEntries(bench);
   if (summaries.length === 0) return ['## Benchmark', '', 'Nothing was measured.'];
   const [header = [], ...rows] = buildBenchSummaryTable(summaries);
   return [

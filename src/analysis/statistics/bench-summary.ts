@@ -5,6 +5,7 @@ import {
   findThroughputLimit,
   type KneeLimit,
   type LoadMeasurement,
+  splitByFunction,
   type ThroughputLimit,
   type ThroughputKnee,
   withOperationCounts,
@@ -169,7 +170,28 @@ function findLimitOfKnees({ knees }: MeasurementGroup): Pick<MeasurementSummary,
 }
 
 export function summarizeMeasurements(results: BenchMeasurements): readonly MeasurementSummary[] {
-  return groupMeasurements(results).map((group) => ({
+  return groupMeasurements(results).map(summarizeGroup);
+}
+
+/** Like `summarizeMeasurements`, but each summary of an own load is followed by those of its entries. */
+export function summarizeWithEntries(results: BenchMeasurements): readonly MeasurementSummary[] {
+  return groupMeasurements(results).flatMap((group) => {
+    const parts = group.repetitions.map((one) =>
+      one?.misses === undefined ? [] : splitByFunction(one),
+    );
+    const names = new Set(parts.flat().map(({ operation }) => operation));
+    const entries = Array.from(names.size > 1 ? names : [], (operation) => ({
+      ...group,
+      operation,
+      name: operation + group.name.slice(group.operation.length),
+      repetitions: parts.map((all) => all.find((one) => one.operation === operation)),
+    }));
+    return [group, ...entries].map(summarizeGroup);
+  });
+}
+
+function summarizeGroup(group: MeasurementGroup): MeasurementSummary {
+  return {
     name: group.name,
     operation: group.operation,
     connections: group.connections,
@@ -180,5 +202,5 @@ export function summarizeMeasurements(results: BenchMeasurements): readonly Meas
     errorRate: pooledErrorRate(group),
     limit: findCommonLimit(group),
     ...findLimitOfKnees(group),
-  }));
+  };
 }

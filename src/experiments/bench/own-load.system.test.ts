@@ -113,6 +113,7 @@ test('an HTTP API gets only the requests of the user, in their shares, and no re
     type: 'application/json',
     body: expect.stringMatching(/^\{"id":\d,"name":"[\w-]{20}","note":"a [\w-]{20}"\}$/),
   });
+  expect(stored).toMatch(/^\| add, connections 16, 2000\/s +\| +\d+ \|/m);
   expect(stored).toContain('env:API_TOKEN');
   expect(stored).not.toContain(SECRET);
   expect(stored).not.toMatch(/are linearizable|canary clients (?:are|were)/);

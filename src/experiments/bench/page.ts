@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
-import { summarizeMeasurements } from '../../analysis/statistics/bench-summary.ts';
+import { summarizeWithEntries } from '../../analysis/statistics/bench-summary.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { capitalize, errorMessage, plural } from '../../lib/text.ts';
 import {
@@ -206,7 +206,7 @@ function renderThresholds({ thresholds = [] }: BenchJson): Markup {
 }
 
 function renderSummary(json: BenchJson): readonly Block[] {
-  const summaries = summarizeMeasurements(json);
+  const summaries = summarizeWithEntries(json);
   if (summaries.length === 0) return [];
   const isRepeated = summaries.some(({ repetitions }) => repetitions > 1);
   const notes = listBenchNotes(json);

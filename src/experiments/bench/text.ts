@@ -20,7 +20,7 @@ import {
   findKneeLimit,
   findKneeMeasurement,
   type MeasurementSummary,
-  summarizeMeasurements,
+  summarizeWithEntries,
 } from '../../analysis/statistics/bench-summary.ts';
 import {
   buildBenchSummaryTable,
@@ -107,7 +107,7 @@ export function describeBenchResults(results: BenchResults): string {
   const { figures } = results;
   if (figures.length === 0) return 'nothing was measured\n';
   const isRepeated = figures.some(({ repetition = 1 }) => repetition > 1);
-  const summaries = summarizeMeasurements(results);
+  const summaries = summarizeWithEntries(results);
   const tables = isRepeated
     ? [buildSummaryTable(summaries), buildBenchVisibilityTable(figures)]
     : buildMeasurementTables(figures);

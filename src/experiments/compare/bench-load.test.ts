@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { sumCounts } from '../../analysis/statistics/operation-counts.ts';
 import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 import { splitArgs } from '../../lib/text.ts';
 import { compareRuns } from './comparison-report.ts';
@@ -84,6 +85,10 @@ test('a variant whose reads find no value does not win, and excused losses are a
     });
   expect(describeVerdict(compare({ emptyReadShare: 0.75 }))).toContain(
     'disqualified: 75 % of its reads found no value',
+  );
+  const operations = { ...sumCounts([]), started: 10, succeeded: 10 };
+  expect(describeVerdict(compare({ emptyReadShare: 0.05, operations }))).not.toContain(
+    'disqualified',
   );
   expect(
     describeDecision(compare({ excused: [{ kind: 'lost-write', count: 1 }] })).join(),

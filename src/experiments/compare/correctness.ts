@@ -56,7 +56,7 @@ export function findDisqualifyingReason(
   const rival = rivals.find((others) => failsMoreOften(runs, others));
   if (rival !== undefined) return `its operations ${describeHigherErrorRate(runs, rival)}`;
   const empty = meanEmptyReadShare(runs);
-  if (rivals.some((others) => empty > meanEmptyReadShare(others) + EMPTY_READ_EXCESS_MAX))
+  if (rivals.some((others) => findsLessData(runs, others)))
     return `${formatPercent(empty)} of its reads found no value`;
   return [...DISQUALIFYING_REASON_BY_EXIT].find(([code]) =>
     runs.some(({ exit }) => exit === code),
@@ -65,6 +65,16 @@ export function findDisqualifyingReason(
 
 /** A variant that evicts or loses its data does less work, even if its promise allows that. */
 const EMPTY_READ_EXCESS_MAX = 0.02;
+
+/** The misses of an own load are often frequent, so that their shares differ by chance in short runs. */
+function findsLessData(runs: readonly MeasuredRun[], rival: readonly MeasuredRun[]): boolean {
+  const [ownVariance = 0, rivalVariance = 0] = [runs, rival].map((each) => {
+    const [share, count] = [meanEmptyReadShare(each), sumOperations(each)?.succeeded ?? 0];
+    return count === 0 ? 0 : (share * (1 - share)) / count;
+  });
+  const excess = meanEmptyReadShare(runs) - meanEmptyReadShare(rival);
+  return excess > Math.max(EMPTY_READ_EXCESS_MAX, 4 * Math.sqrt(ownVariance + rivalVariance));
+}
 
 export function meanEmptyReadShare(runs: readonly MeasuredRun[]): number {
   return runs.reduce((sum, run) => sum + (run.emptyReadShare ?? 0), 0) / runs.length;

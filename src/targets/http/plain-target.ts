@@ -16,6 +16,7 @@ export function makePlainHttpTarget(): Target {
     name: NAME,
     functions: [],
     readModes: ['default'],
+    probeFix: 'make the server listen on the port that Gong gives it',
     nodesDefault: () => 1,
     promises: () => ({ consistency: 'linearizable' }),
     acceptEndpoints(urls) {
