@@ -291,7 +291,8 @@ export function findDisqualifiedWinner(
   return why === undefined ? undefined : { variant, why };
 }
 
-function describeStopReason({ ending, report, precision, names, unit }: ComparisonResult): string {
+function describeStopReason(result: ComparisonResult): string {
+  const { ending, report, precision, names, unit, confirmation } = result;
   const { pairs } = report.primary.comparison;
   const counted = `${plural(pairs, 'pair')} of ${unit === 'cluster' ? 'runs' : 'time blocks'}`;
   switch (ending.type) {
@@ -301,7 +302,7 @@ function describeStopReason({ ending, report, precision, names, unit }: Comparis
     case 'too-many':
       return `inconclusive after ${counted}: try a larger --precision or a longer --duration`;
     case 'time':
-      return `time limit reached after ${counted} (--max-time ${ending.maxTime})`;
+      return `time limit reached after ${counted}${confirmation?.runs.length ? ' and the long runs' : ''} (--max-time ${ending.maxTime})`;
     case 'interrupted':
       return `interrupted after ${counted}`;
     case 'all-read':

@@ -8,6 +8,7 @@ import {
   needsSystemCallFilter,
   readCommandLines,
 } from '../released/command-lines.ts';
+import { correctValues } from '../released/corrected-values.ts';
 import { listKitDirectories, type ReleaseKitTestContext, readKitJson } from '../released/kit.ts';
 import { runLibraryProgram } from '../released/library.ts';
 import { verifyReleasedNodeData } from '../released/node-data.ts';
@@ -117,7 +118,7 @@ function assertOutputsCompatible(recorded: OutputsByName, now: OutputsByName): v
     const before = recorded[name];
     return before === undefined
       ? []
-      : findIncompatibilities(before, output).map((one) => `${name}: ${one}`);
+      : findIncompatibilities(correctValues(name, before), output).map((one) => `${name}: ${one}`);
   });
   must(found.length === 0, found.join('\n'));
 }
