@@ -9,6 +9,7 @@ import type { NemesisDefinition } from './custom-nemesis.ts';
 import type { Footprint, FootprintDefinition } from './footprint.ts';
 import type { NodeId } from './names.ts';
 import type { ServerAccess, ServerAddresses, ServerDefinition, UsedServers } from './servers.ts';
+import type { SqlAccess } from './sql-session.ts';
 import type { TopologyAccess } from './topology.ts';
 
 /** The addresses of a node, as one node of the cluster must use them. */
@@ -195,6 +196,8 @@ export interface ClientContext {
   readonly options: ConnectOptions;
   /** A value of the type that another process has written, and that reads may therefore return. */
   readonly priorValue?: string;
+  /** True under the user's own load. A probe must then create and write nothing. */
+  readonly storesNothing?: boolean;
 }
 
 /** The resources that the clients of one run share. */
@@ -321,10 +324,16 @@ export interface LeasePromise {
 
 /** An HTTP request. The body is JSON unless the headers specify another type. */
 export interface HttpRequest {
-  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
+  readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'PATCH' | 'DELETE' | 'OPTIONS';
   readonly path: string;
   readonly body?: string;
   readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** Sends the user's commands to a store with the protocol of Redis, one at a time. */
+export interface CommandClient extends AsyncDisposable {
+  /** Never rejects. The value of a completion is null if the reply holds no data. */
+  send(command: readonly string[], deadlineNs: number): Promise<Completion>;
 }
 
 /**
@@ -584,8 +593,10 @@ export interface Target extends TargetTraits {
   readonly roles?: readonly ClusterRole[] | undefined;
   /** Present if the nodes are the instances of a service, for which Gong also starts servers. */
   readonly servers?: UsedServers;
-  /** Present if a target file can name this target in `uses`. */
+  /** Present if a target file can name this target in `uses`, or if `--init` knows its clients. */
   readonly asServer?: ServerAccess;
+  /** Present if a benchmark can run the user's own SQL. */
+  readonly sql?: SqlAccess;
   /**
    * True if only followers open connections, to the leader. A one-way cut then blocks that
    * direction, since the other carries nothing. `probe` must report role and term, even without
@@ -734,6 +745,8 @@ export interface Target extends TargetTraits {
   readonly hasCostlyClients?: boolean;
   /** Absent if a benchmark must load its keys with single writes. */
   readonly batchLoading?: BatchLoading;
+  /** Present if `--request` takes Redis commands instead of HTTP requests. */
+  connectForCommands?(url: string): CommandClient;
   /** Absent if only the target's own clients can talk to it. */
   readonly requests?: TargetRequestBuilder;
   /**

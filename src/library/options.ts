@@ -30,6 +30,8 @@ export interface HuntOptions
     }> {}
 
 type LoadOptions = Optional<{
+  request: readonly string[];
+  header: readonly string[];
   operations: string;
   connections: Count;
   workers: Count;
@@ -40,6 +42,7 @@ type LoadOptions = Optional<{
   allNodes: boolean;
   knee: string;
   maxErrorRate: string;
+  init: string;
 }>;
 
 /** The flags of `gong bench`, in camel case. */

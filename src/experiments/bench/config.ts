@@ -12,8 +12,14 @@ import { splitVersion } from '../../targets/install/catalog.ts';
 import { CANARY_CLIENT_COUNT, createCanaryWorkload } from './canaries.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { isModulePath } from '../../lib/module-path.ts';
+import { listEntryShares } from './own-entries.ts';
+import type { OwnLoad } from './load/own-kinds.ts';
+import { readOwnLoad, selectsOwnLoad, warnOfUnusedData } from './own-load-flags.ts';
+import type { RunPurpose } from '../../plan/purpose.ts';
+import { UNCHECKED_WORKLOAD_NAME } from '../../report/bench.ts';
 import { parseShardFlags, type ShardFlags, type ShardSettings } from './shard-flags.ts';
 import { listMetricSubjects, parseBenchThresholds } from './thresholds.ts';
+import { type BenchInit, parseInitFlag } from './init.ts';
 import { parseWorkersFlag, type WorkerSettings } from './workers-flag.ts';
 import {
   type NamesIn,
@@ -49,16 +55,19 @@ export interface BenchConfig extends BenchLoad, ShardSettings, WorkerSettings {
   readonly workload: Workload;
   /** Set by a workload module, whose mix is then the only operation. */
   readonly workloadFile: string | undefined;
+  /** The user's own load, which is then the only operation. */
+  readonly own: OwnLoad | undefined;
   /** The operations and functions that a threshold or a metric may name. */
   readonly subjects: readonly string[];
   readonly repetitions: number;
   readonly thresholds: readonly Threshold[];
-  /** The properties of a YCSB file that do not apply. */
+  /** The properties of a YCSB file, or the flags, that do not apply. */
   readonly warnings: readonly string[];
   /** Whether the probe of stale reads runs even if no read may lag. */
   readonly measuresLag: boolean;
   /** Whether to repeat the load on a bare HTTP server (HTTP targets in a closed loop only). */
   readonly hasCeiling: boolean;
+  readonly init: BenchInit | undefined;
 }
 
 const DEFAULT_NODE_COUNT = '3';
@@ -71,15 +80,19 @@ const REPETITIONS_MAX = 100;
  *   `parseBenchThresholds`, `parseShardFlags` and `parseWorkersFlag`
  */
 export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
-  const file = readYcsbLoad(flags);
-  const module = file === undefined ? flags.workload : undefined;
+  const isOwn = selectsOwnLoad(flags);
+  const file = isOwn ? undefined : readYcsbLoad(flags);
+  const module = file === undefined && !isOwn ? flags.workload : undefined;
   const isCustom = module !== undefined;
   if (isCustom) refuseDataFlags(flags);
-  const runFlags = await applyIsolation(toRunFlags(flags, module));
-  const planned = await planSoleWorkload(runFlags, { purpose: 'benchmark' });
+  const purpose = isOwn ? 'own-load' : 'benchmark';
+  const runFlags = await applyIsolation(toRunFlags(flags, module), purpose);
+  const planned = await planSoleWorkload(runFlags, { purpose });
+  const own = readOwnLoad(flags, planned);
+  const init = parseInitFlag(flags.init, planned.system);
   const config = flags.dryRun === true ? planned : await adoptServerReportedSettings(planned);
   const [{ system, rules }, [{ workload }]] = [config, config.workloads];
-  const load = parseLoad(flags, file, config);
+  const load = parseLoad(flags, file, config, own);
   const { operations } = load;
   const isOpen = (load.ratePerSecond ?? load.knee) !== undefined;
   const subjects = listMetricSubjects(
@@ -91,24 +104,29 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   });
   const hasPreparedRequests =
     system.target.requests !== undefined &&
-    operations.some(({ type }) => type !== 'ycsb' && type !== 'workload');
+    operations.some(({ type }) => !['ycsb', 'workload', 'own'].includes(type));
   const canaries = new OperationCounter(rules.limits.operationNs);
   let isCounting = false;
   return {
     ...load,
     run: revisePlan(config, {
-      wrapWorkload: (one) => createCanaryWorkload(one, () => isCounting, canaries),
+      wrapWorkload: (one) =>
+        rules.hasClients
+          ? createCanaryWorkload(one, () => isCounting, canaries)
+          : { ...one, name: UNCHECKED_WORKLOAD_NAME },
     }),
     isCounting: () => isCounting,
     onCounting: (is) => (isCounting = is),
     canaryCounts: () => canaries.counts(),
     runFlags,
     subjects,
-    warnings: file?.warnings ?? [],
+    warnings: file?.warnings ?? warnOfUnusedData(flags, own),
     measuresLag: flags.measuresLag === true,
     workload,
+    own,
     workloadFile: isCustom ? workload.name : undefined,
     ...parseWorkersFlag(flags.workers, system),
+    init,
     repetitions,
     thresholds: parseBenchThresholds(flags.threshold ?? [], subjects),
     ...parseShardFlags(
@@ -121,12 +139,15 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
 }
 
 /** In a run, `--isolation` selects a workload of transactions. The canary clients keep theirs. */
-async function applyIsolation({ isolation, ...flags }: RunFlags): Promise<RunFlags> {
+async function applyIsolation(
+  { isolation, ...flags }: RunFlags,
+  purpose: RunPurpose,
+): Promise<RunFlags> {
   if (isolation === undefined) return flags;
   const {
     system: { target },
     workloads: [{ workload }],
-  } = await planSoleWorkload(flags);
+  } = await planSoleWorkload(flags, { purpose });
   if (target.isolation !== undefined) return { workload: workload.name, ...flags, isolation };
   throw usageError({
     code: 'GONG-E500',
@@ -141,8 +162,8 @@ function toRunFlags(flags: BenchFlags, workload: string | undefined): RunFlags {
     throw usageError({
       code: 'GONG-E310',
       what: `the load of a benchmark cannot be the workload ${workload}`,
-      why: '--workload takes the path of a YCSB file of at most 1 MiB or of a workload file here',
-      fix: 'pass a file such as ./workloada or ./seats.ts, or choose built-in operations with --operations',
+      why: '--workload takes the path of a pgbench script, of a YCSB file of at most 1 MiB or of a workload file here',
+      fix: 'pass a file such as ./read.sql, ./workloada or ./seats.ts, or choose built-in operations with --operations',
     });
   }
   const builtIn = TARGETS.get(splitVersion(flags.target).target)?.();
@@ -173,6 +194,11 @@ export function benchSettingsForManifest(config: BenchConfig): Manifest['config'
     connections,
     ...data,
     ...(config.workloadFile !== undefined && { workloadFile: config.workloadFile }),
+    ...(config.own !== undefined && {
+      ownLoad: config.own.digest,
+      entries: listEntryShares(config.own.entries),
+      usesData: config.own.usesData,
+    }),
     loadVersion: LOAD_VERSION,
     workers: config.workers,
     rate: ratePerSecond === undefined ? null : `${ratePerSecond}/s`,
@@ -181,5 +207,6 @@ export function benchSettingsForManifest(config: BenchConfig): Manifest['config'
     maxErrorRate: config.maxErrorRate,
     warmup: `${config.warmUpMs}ms`,
     allNodes: config.usesAllNodes,
+    ...(config.init && { init: config.init.text }),
   };
 }

@@ -54,6 +54,7 @@ const SHARED_SETTINGS = [
   'insertOrder',
   'allNodes',
   'loadVersion',
+  'ownLoad',
   'readMode',
 ];
 /** `gong merge` writes these files anew. */
@@ -161,7 +162,8 @@ export async function mergeBenchShards(
       omissions: notes,
       interrupted: false,
       directory: paths.root,
-      keys: first.json.keys * shards.length,
+      // The shards of an own load share their keys.
+      keys: first.json.keys * (first.json.ownLoad === undefined ? shards.length : 1),
       verdict: worst.json.verdict && { ...worst.json.verdict, completed },
       figures,
       unmeasured: sumCounts([...all.map(({ unmeasured }) => unmeasured), excluded]),

@@ -84,11 +84,17 @@ export async function readMeasuredRun(
     coverage: isComplete ? measureCoverage(manifest, bench) : undefined,
     kneeLimitedBy,
     ...(figures && {
-      emptyReadShare: figures.emptyReadShare,
+      emptyReadShare: figures.emptyReadShare ?? findReadMissShare(figures),
       limit: kneeLimitedBy === 'connections' ? kneeLimitedBy : findThroughputLimit(figures),
       drift: bench?.knees.length === 0 ? findDrift(figures) : undefined,
     }),
   };
+}
+
+/** Gong cannot tell which entries of an own load read, so those with a miss count as its reads. */
+function findReadMissShare({ misses = 0, functions = {} }: LoadMeasurement): number | undefined {
+  const reads = Object.values(functions).filter((one) => (one.misses ?? 0) > 0);
+  return misses === 0 ? undefined : misses / sumCounts(reads).succeeded;
 }
 
 /** Returns the measurement of a benchmark, or the one at its knee. */
@@ -130,7 +136,7 @@ async function measureMetrics(
   metrics: readonly MetricDefinition[],
 ): Promise<MeasuredRun['values']> {
   const { statistics, load, paths } = record;
-  if (statistics === undefined) return {};
+  if (statistics === undefined && record.bench === undefined) return {};
   const leadership = measureLeadership(parseClusterLog(paths.cluster));
   const readsHistory = record.bench === undefined && metrics.some(({ name }) => isLagMetric(name));
   const lag = readsHistory ? await measureLag(record) : figures;

@@ -4,6 +4,7 @@ import type {
   LaunchSpec,
   Target,
 } from '../../contracts/target.ts';
+import { REDIS_ENVIRONMENT } from '../client-environment.ts';
 import { makeVersionProvider } from '../install/versions.ts';
 import { connectTo } from './client.ts';
 import { SUPPORTED_FUNCTIONS } from './commands.ts';
@@ -17,6 +18,7 @@ import {
   redisLaunchSpec,
   type RedisNodeOptions,
 } from './launch.ts';
+import { connectForCommands } from './own-commands.ts';
 import { RedisStatusProber } from './probe.ts';
 import { promisedConsistency } from './promises.ts';
 import { mapEndpointAddresses } from './redirects.ts';
@@ -52,7 +54,10 @@ export function makeRedisTarget(
     name: flavor,
     standardPorts: { client: 6379, others: [16_379] },
     arrangeServices: (...stack) => arrangeRedisServices(flavor, ...stack),
-    asServer: { formatUrl: (address) => `redis://${address}` },
+    asServer: {
+      formatUrl: (address) => `redis://${address}`,
+      clientEnvironment: REDIS_ENVIRONMENT,
+    },
     readModes: ['any', 'primary'],
     functions: SUPPORTED_FUNCTIONS,
     // An MSET blocks the other clients of the server, so it must stay short.
@@ -106,5 +111,7 @@ export function makeRedisTarget(
       const routing = { urls, names, ...prober.deployment?.routeClient(url, options) };
       return connectTo(url, options, config.wait, routing);
     },
+    connectForCommands: (url) =>
+      connectForCommands(url, { urls: listed, names, ...prober.deployment?.cluster }),
   };
 }

@@ -31,7 +31,14 @@ import {
   type SqlSettings,
 } from './settings.ts';
 import { Table } from './table.ts';
-import { KV_TABLE_NAME, type QueryFunction } from './wire.ts';
+import { openUserSession } from './user-session.ts';
+import {
+  type CatchUpCheck,
+  KV_TABLE_NAME,
+  type QueryFunction,
+  type SessionSetup,
+  type SqlDriverAndDialect,
+} from './wire.ts';
 import type { ServerOptions } from '../server-options.ts';
 import type { ReplicationDialect } from './replication.ts';
 import { PEER_TOPOLOGY, ReplicatedTopology } from './topology.ts';
@@ -82,6 +89,8 @@ export interface SqlDatabaseDefinition extends SqlSettingsSpec {
   readonly otherPorts?: readonly number[];
   /** The `choices` that configure a server at its start. Clients apply all other settings. */
   readonly launchChoices?: readonly string[];
+  /** For each of the other `choices`: the statement that applies a value to a session of the user's SQL. */
+  readonly sessionChoices?: Readonly<Record<string, (value: string) => string>>;
   readonly readModes?: readonly string[];
   /** See `Target.unconfiguredReadMode`. */
   readonly unconfiguredReadMode?: string;
@@ -119,6 +128,10 @@ export interface SqlDatabaseDefinition extends SqlSettingsSpec {
   requireOneStore?(servers: readonly ServerSettings[]): void;
   /** Undefined if every server accepts writes. */
   readonly replication?: ReplicationDialect;
+  /** See `ServerAccess.markWrites`. Undefined if every server shows each commit at once. */
+  readonly markWrites?: (primary: QueryFunction) => Promise<CatchUpCheck>;
+  /** Replaces that of the protocol. */
+  readonly clientEnvironment?: SqlDriverAndDialect['clientEnvironment'];
   readonly footprint?: SqlFootprintTraits;
   /** See `Target.isReplicated`. */
   readonly isReplicated?: (query: QueryFunction, nodes: number) => Promise<boolean>;
@@ -156,15 +169,16 @@ export function makeSqlTarget(
   isUserConfigured = false,
 ): Target {
   const { name, wire, portDefault, launch, launchInContainer, isReplicated } = system;
-  const { unconfiguredReadMode } = system;
+  const { unconfiguredReadMode, markWrites } = system;
   const parser = makeSqlSettingsParser(system);
   const config = parser.parse(settings);
   const isLaunched = endpoints === undefined && !isUserConfigured;
   /** URLs of nodes that have accepted the login. */
   const admitted = new Set<string>();
   const throttles = new Map<string, LoginThrottle>();
+  const throttleOf = (url: string) => getOrCreate(throttles, url, () => new LoginThrottle());
   /** A probe creates a missing table, so that the history shows which writes were lost with it. */
-  const table = { isInUse: false, hasVanished: false };
+  const table = { isNeeded: true, isInUse: false, hasVanished: false };
   let firstDenialMs: number | undefined;
   const isDenialFinal = (): boolean =>
     !isUserConfigured || performance.now() - (firstDenialMs ??= performance.now()) > LOGIN_SETUP_MS;
@@ -194,6 +208,14 @@ export function makeSqlTarget(
     standardPorts: { client: portDefault, others: system.otherPorts },
     asServer: {
       formatUrl: (address) => `${wire.scheme}://${config.user}@${address}/${config.database}`,
+      clientEnvironment: (system.clientEnvironment ?? wire.clientEnvironment)({
+        ...config,
+        isLaunched,
+      }),
+      async markWrites(primary, timeoutNs) {
+        const check = markWrites && (await withSession(primary, timeoutNs, markWrites));
+        return async (url) => check === undefined || withSession(url, timeoutNs, check);
+      },
       async runScript(url, script, timeoutNs) {
         const options = connectionOptions(url);
         using connection = new Connection({
@@ -201,6 +223,26 @@ export function makeSqlTarget(
           login: { ...options.login, allowsScripts: true },
         });
         await connection.runInSession(timeoutNs, (query) => wire.runScript(query, script));
+      },
+    },
+    sql: {
+      protocol: wire.scheme,
+      openSession(url, explicitSettings) {
+        const explicit = stripTargetPrefix(name, explicitSettings);
+        const options = { ...connectionOptions(url), throttle: throttleOf(url) };
+        const setup: SessionSetup =
+          explicit['isolation'] === undefined
+            ? options
+            : wire.withDefaultIsolation(options.login, parser.parse(explicitSettings).isolation);
+        return openUserSession({
+          ...options,
+          login: setup.login,
+          async prepare(query) {
+            await setup.prepare?.(query);
+            for (const [setting, format] of Object.entries(system.sessionChoices ?? {}))
+              if (explicit[setting] !== undefined) await query(format(explicit[setting]));
+          },
+        });
       },
     },
     answersAlone: system.answersAlone?.(config, parser.serverOptions(settings)) ?? false,
@@ -240,6 +282,7 @@ export function makeSqlTarget(
         const wasInUse = table.isInUse;
         const status = await logins.runProbe(url, timeoutNs, (query) =>
           probeAndCreateTable(system, query, {
+            needsTable: table.isNeeded,
             mayLackTable: (endpoints?.length ?? 0) > 1,
             needsProtection: async () => (await replicated?.needsProtection(url, query)) === true,
             onCreated: () => (table.hasVanished ||= wasInUse),
@@ -277,8 +320,8 @@ export function makeSqlTarget(
         await connection.runInSession(ANALYZE_TIMEOUT_NS, (query) => query(system.analyzeTable));
       },
     },
-    attach() {
-      Object.assign(table, { isInUse: false, hasVanished: false });
+    attach({ storesNothing = false }) {
+      Object.assign(table, { isNeeded: !storesNothing, isInUse: false, hasVanished: false });
       return {
         watchData() {
           table.isInUse = true;
@@ -291,7 +334,7 @@ export function makeSqlTarget(
       const client = { readMode, endpoints: endpoints?.length ?? 0, isLaunched };
       const prepare = (query: QueryFunction) => system.prepareSession(query, config, client);
       const readClause = system.readClauses?.[readMode];
-      const throttle = getOrCreate(throttles, url, () => new LoginThrottle());
+      const throttle = throttleOf(url);
       const guard = async (query: QueryFunction) => replicated?.guardSession(url, query);
       return connectTo({ ...connectionOptions(url), prepare, guard, readClause, throttle }, model);
     },
@@ -357,6 +400,7 @@ function promisedConsistency(
 }
 
 interface TableProbeOptions {
+  readonly needsTable: boolean;
   readonly mayLackTable: boolean;
   /** See `ReplicatedTopology.needsProtection`. */
   readonly needsProtection: () => Promise<boolean>;
@@ -370,7 +414,7 @@ interface TableProbeOptions {
 async function probeAndCreateTable(
   { wire, isStandby, failover }: SqlDatabaseDefinition,
   query: QueryFunction,
-  { mayLackTable, needsProtection, onCreated }: TableProbeOptions,
+  { needsTable, mayLackTable, needsProtection, onCreated }: TableProbeOptions,
 ): Promise<NodeStatus> {
   const isProtected = await needsProtection();
   const isReplica = failover === undefined ? isProtected || (await isStandby?.(query)) : undefined;
@@ -384,7 +428,8 @@ async function probeAndCreateTable(
       (error: unknown) => wire.classifyError(error)?.kind === 'no-table' || Promise.reject(error),
     );
   // A proxy may send the read to a standby that lags, but it sends every write to the primary.
-  if (isProtected) await new Table(wire, query).read('gong-probe');
+  if (!needsTable) await query('SELECT 1');
+  else if (isProtected) await new Table(wire, query).read('gong-probe');
   else if (
     (await lacksTable(new Table(wire, query).read('gong-probe'))) &&
     (await lacksTable(query(`DELETE FROM ${KV_TABLE_NAME} WHERE 1 = 0`)))

@@ -85,8 +85,14 @@ async function findThroughputKnee(
 /** Runs each operation unmeasured, so that JIT compilation is done before the measurements. */
 async function warmUp(options: MatrixOptions): Promise<void> {
   const { operations, ratePerSecond, warmUpMs, signal } = options;
-  const uncounted = { ...options, leadInMs: 0, measuredMs: warmUpMs, onCounting: () => {} };
-  const connections = countWarmUpConnections(options.store.target, options.connections);
+  const uncounted = {
+    ...options,
+    leadInMs: 0,
+    measuredMs: warmUpMs,
+    onCounting: () => {},
+    isWarmUp: true,
+  };
+  const connections = countWarmUpConnections(options.store.target, options);
   for (const operation of operations) {
     if (signal.aborted) return;
     const combination = { operation, connections, ratePerSecond };
@@ -94,9 +100,14 @@ async function warmUp(options: MatrixOptions): Promise<void> {
   }
 }
 
-export function countWarmUpConnections(target: Target, measured: readonly number[]): number {
-  // Driver processes that no measurement uses would be warmed up for nothing.
-  return target.hasCostlyClients === true ? Math.max(...measured) : WARM_UP_CONNECTIONS;
+export function countWarmUpConnections(
+  target: Target,
+  { operations, connections }: Pick<MatrixOptions, 'operations' | 'connections'>,
+): number {
+  // Driver processes that no measurement uses would be warmed up for nothing. An own load may meet
+  // a store in use, which must get no more connections than the user has chosen.
+  const isLimited = target.hasCostlyClients === true || operations.some(({ own }) => own);
+  return isLimited ? Math.max(...connections) : WARM_UP_CONNECTIONS;
 }
 
 function countAsUnmeasured(figures: LoadMeasurement, { unmeasured }: MatrixOptions): void {
