@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
-import { summarizeMeasurements } from '../../analysis/statistics/bench-summary.ts';
+import { summarizeWithEntries } from '../../analysis/statistics/bench-summary.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { capitalize, errorMessage, plural } from '../../lib/text.ts';
 import {
   describeBenchHeadline,
+  describeKneeCoverage,
   describeRepetitions,
   listUncheckedReadModes,
   NO_CONSISTENCY_CLAIM,
@@ -138,6 +139,7 @@ function renderVerdict(
       : exit !== EXIT.pass && `Exit ${exit} (${exitCodeName(exit)}).`,
     interrupted && 'The benchmark is incomplete.',
     thresholds.length > 0 && (broken === 0 ? `${count} passed.` : `${broken} of ${count} broken.`),
+    ...describeKneeCoverage(json),
     describeCanaries(json),
     ...describeDocumentedResults(json),
     uncheckedReads.length > 0 &&
@@ -204,7 +206,7 @@ function renderThresholds({ thresholds = [] }: BenchJson): Markup {
 }
 
 function renderSummary(json: BenchJson): readonly Block[] {
-  const summaries = summarizeMeasurements(json);
+  const summaries = summarizeWithEntries(json);
   if (summaries.length === 0) return [];
   const isRepeated = summaries.some(({ repetitions }) => repetitions > 1);
   const notes = listBenchNotes(json);
