@@ -144,11 +144,11 @@ export const pgbenchTuning: Scenario = {
     const { call, write } = await createProject(stack, context);
     await write('tpcb.sql', await showPgbenchScript('tpcb-like'));
     // Each commit holds the lock of the only branch while it waits, so a longer delay lowers the knee.
-    const delays = [0, 5000, 20_000];
+    const delays = [0, 15_000, 60_000];
     const { combinations, decision } = await call<SweepJson>(
       `sweep --target postgres --init '${findPgbench().file} -i -q' --workload ./tpcb.sql ` +
         `--set postgres.server.commit_siblings=0 --set postgres.server.commit_delay=${delays.join()} ` +
-        `--knee 'p99 < 200ms' --rate 20/s --duration 1s --warmup 0.5s --repeat ${context.isShort ? 1 : 3}`,
+        `--knee 'p99 < 500ms' --rate 8/s --duration 1s --warmup 0.5s --repeat ${context.isShort ? 1 : 3}`,
       0,
     );
     context.log(decision.join('\n'));
