@@ -34,13 +34,12 @@ export async function runMeasuredInterval(
   interval: MeasuredInterval,
 ): Promise<void> {
   const measureFor = async (ms: number): Promise<void> => {
-    using _progress =
-      onProgress &&
-      setInterval(() => {
-        const sample = interval.takeProgressSample();
-        if (sample !== undefined) onProgress(sample);
-      }, PROGRESS_INTERVAL_MS);
+    const progress = setInterval(() => {
+      const sample = interval.takeProgressSample();
+      if (sample !== undefined) onProgress?.(sample);
+    }, PROGRESS_INTERVAL_MS);
     await sleepUnlessAborted(ms, signal);
+    clearInterval(progress);
   };
   if (startAtMs === undefined) {
     await sleepUnlessAborted(leadInMs, signal);
