@@ -6,12 +6,13 @@ import { formatPercent, plural } from '../../lib/text.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { type DataSet, describeDataSet } from '../bench/data-set.ts';
 import {
+  findKneeLimitOfRuns,
   hasMetricValues,
   type MeasuredRun,
   type RunLoad,
   runsOfVariant,
 } from './comparison-report.ts';
-import { BUSY_CONNECTIONS_WARNING } from '../bench/text.ts';
+import { KNEE_LIMIT_TEXTS } from '../../report/bench.ts';
 import { meanEmptyReadShare } from './correctness.ts';
 import { describeRoundTrips } from '../../report/subject-facts.ts';
 
@@ -29,12 +30,17 @@ export function describeRunLoad(run: RecordedLoad): RunLoad {
       .join(', ');
   const isBench = read('operations') !== '';
   const hasDataSet = isBench && read('workloadFile') === '';
+  const isOwn = read('ownLoad') !== '';
   const isolation = run.clientIsolation ?? run.isolation;
   const active: unknown = Reflect.get(Object(config['workload']), 'keys');
+  const added =
+    read('connectionsMax') === '' ? '' : ` (up to ${read('connectionsMax')} if they help)`;
   const parts = [
-    isBench ? read('workloadFile') || read('operations') : run.workload,
+    isBench ? read('workloadFile') || read('entries') || read('operations') : run.workload,
     read('knee') === '' ? read('rate') || 'closed loop' : `highest rate with ${read('knee')}`,
-    isBench ? `connections ${read('connections')}` : plural(Number(read('concurrency')), 'client'),
+    isBench
+      ? `connections ${read('connections')}${added}`
+      : plural(Number(read('concurrency')), 'client'),
     `${formatDuration(parseDuration(read('duration')) ?? 0)} each`,
     plan.length === 0
       ? 'no faults'
@@ -45,9 +51,16 @@ export function describeRunLoad(run: RecordedLoad): RunLoad {
   return {
     load: parts.join(', '),
     data: hasDataSet
-      ? describeDataSet(config as unknown as DataSet)
+      ? [
+          isOwn ? 'Gong loads none' : [],
+          config['usesData'] === false ? [] : describeDataSet(config as unknown as DataSet),
+        ]
+          .flat()
+          .join('; ')
       : `no loaded data; ${typeof active === 'number' ? plural(active, 'active key') : 'a few active keys'}`,
-    isolation: `${isolation ?? 'the target has no levels'}; read mode ${read('readMode')}`,
+    isolation: isOwn
+      ? (isolation ?? "the store's default")
+      : `${isolation ?? 'the target has no levels'}; read mode ${read('readMode')}`,
     hasDataSet,
   };
 }
@@ -77,6 +90,19 @@ export function describeSmallLoad(runs: readonly MeasuredRun[]): readonly string
   ];
 }
 
+/** Returns a sentence for each variant whose knee Gong itself has limited. */
+export function describeLowerBounds(
+  names: readonly string[],
+  runs: readonly MeasuredRun[],
+): readonly string[] {
+  return names.flatMap((name, variant) => {
+    const limit = findKneeLimitOfRuns(runsOfVariant(runs, variant));
+    return limit === undefined
+      ? []
+      : `The knee of ${name} is a lower bound, because ${KNEE_LIMIT_TEXTS[limit]}.`;
+  });
+}
+
 /** A single run may drift with the machine, so that warning needs most runs of a variant. */
 export function listLoadWarnings(
   names: readonly string[],
@@ -102,10 +128,12 @@ export function listLoadWarnings(
           }),
         ),
       ),
-      ...warn(
-        runs.filter(({ limit }) => limit === 'connections'),
-        BUSY_CONNECTIONS_WARNING,
-        0,
+      ...Object.entries(KNEE_LIMIT_TEXTS).flatMap(([limit, why]) =>
+        warn(
+          runs.filter((run) => findKneeLimitOfRuns([run]) === limit),
+          `the knee is a lower bound, because ${why}`,
+          0,
+        ),
       ),
       ...warn(
         runs.filter((run) => run.emptyReadShare !== undefined),
@@ -118,7 +146,7 @@ export function listLoadWarnings(
         0,
       ),
       ...warn(
-        runs.filter(({ limit }) => limit === 'generator'),
+        runs.filter(({ limit, kneeLimitedBy }) => limit === 'generator' && kneeLimitedBy !== limit),
         'the load generator was saturated, which can hide a difference; try more --workers',
       ),
       ...warn(
