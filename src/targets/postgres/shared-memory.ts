@@ -6,6 +6,7 @@ import type { NonRootUserSetup } from './other-user.ts';
 /**
  * Marks the server's System V segment as removed, so that the kernel frees it with the last
  * process, even after SIGKILL. The seventh line of the lock file holds the segment's key and id.
+ * At its shutdown, the server then logs a harmless `shmctl(…) failed`.
  *
  * @param released - the id that the previous call returned, to wait for the next server
  */

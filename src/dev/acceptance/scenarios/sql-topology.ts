@@ -136,7 +136,10 @@ export const logicalSubscriber: Scenario = {
     await gong(`${commands.run} ${store(subscriber)}`, 64, /GONG-E916/);
     const advice = await gong(`${commands.stale} ${both}`, 64, /GONG-E917/);
     for (const url of [primary, subscriber])
-      must((await postgres(url, "SELECT to_regclass('gong_kv')")) === null, 'a refusal wrote');
+      must(
+        (await postgres(url, "SELECT to_regclass('gong_kv') IS NULL")) === 't',
+        'a refusal wrote',
+      );
     await requireIntact();
 
     const steps = advice.split(/^ +-- \d\. /m).slice(1);
