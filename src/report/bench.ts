@@ -116,10 +116,18 @@ export function describeBenchHeadline(
   if (perSecond === null)
     return bench.knees.length > 0 ? 'No knee was found' : 'No throughput was measured';
   const latency = p99Ns === null ? '' : ` at p99 ${formatDuration(p99Ns.value)}`;
+  const ofGenerator = limit === 'generator' ? ', limited by the load generator' : '';
+  const used = bench.knees
+    .filter(
+      ({ operation, connections }) =>
+        operation === fastest.operation && connections === fastest.connections,
+    )
+    .map(({ finalConnections = 0 }) => finalConnections);
+  const added =
+    Math.max(...used) > fastest.connections ? `, with up to ${Math.max(...used)} connections` : '';
   const caveat =
-    (limit === 'generator' ? ', limited by the load generator' : '') +
-    (kneeLimitedBy === undefined
+    kneeLimitedBy === undefined
       ? ''
-      : `; a lower bound, because ${KNEE_LIMIT_TEXTS[kneeLimitedBy]}`);
-  return `${perSecond.value.toFixed(0)} operations/s${latency} (${name})${caveat}`;
+      : `; a lower bound, because ${KNEE_LIMIT_TEXTS[kneeLimitedBy]}`;
+  return `${perSecond.value.toFixed(0)} operations/s${latency} (${name})${ofGenerator}${added}${caveat}`;
 }

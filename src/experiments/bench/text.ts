@@ -279,8 +279,8 @@ function omitEmptyColumns(label: string, rows: readonly TableRow[]): TableBlock 
 function describeKnee(knee: ThroughputKnee, figures: readonly LoadMeasurement[]): string {
   const { bound, keptPerSecond, brokenPerSecond, brokenBy } = knee;
   const subject = `${describeMeasurement({ ...knee, askedPerSecond: null })}:`;
-  const { connections, finalConnections = connections } = knee;
-  const added = finalConnections > connections ? ` with ${finalConnections} connections` : '';
+  const { connections } = findKneeMeasurement(figures, knee, keptPerSecond) ?? knee;
+  const added = connections > knee.connections ? ` with ${connections} connections` : '';
   const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s meets ${bound}${added}`;
   const broken = findKneeMeasurement(figures, knee, brokenPerSecond);
   if (broken === undefined) return `${subject} ${kept}, and no rate violated the bound`;
