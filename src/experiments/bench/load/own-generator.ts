@@ -2,24 +2,36 @@ import type { NodeId } from '../../../contracts/names.ts';
 import { systemClock } from '../../../harness/system-clock.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../../lib/prng.ts';
 import type { RunPlan } from '../../../plan/run-plan.ts';
-import { measureByFunction, type MeasurementListener } from './by-function.ts';
+import {
+  type LoadResultByFunction,
+  measureByFunction,
+  type MeasurementListener,
+} from './by-function.ts';
 import { generateClientLoad } from './client-load.ts';
-import type { GeneratorSetup, JobResult, LoadJob } from './generator.ts';
 import { generateHttpLoad } from './http-load.ts';
 import type { LoadResult } from './ledger.ts';
 import type { LoadTiming } from './load-timing.ts';
 import { createAutocannonSource } from './own-http.ts';
 import { createOwnSessions, type OwnLoad } from './own-kinds.ts';
-import { adaptSessions, isMiss, type OpenOwnSession } from './own-load.ts';
+import { adaptSessions, isMiss, type OpenOwnSession, type OwnLoadContext } from './own-load.ts';
+
+interface WorkerPlace {
+  readonly index: number;
+  readonly count: number;
+}
 
 /** Generates one worker's share of the user's own load. */
 export class OwnLoadGenerator {
   readonly #load: OwnLoad;
-  readonly #worker: Pick<GeneratorSetup, 'index' | 'count'> & { random: SeededRandomGenerator };
+  readonly #worker: WorkerPlace & { random: SeededRandomGenerator };
   readonly #open: OpenOwnSession;
   readonly #findHttpSource: ReturnType<typeof createAutocannonSource> | undefined;
 
-  constructor(load: OwnLoad, run: RunPlan, { index, count, data }: GeneratorSetup) {
+  constructor(
+    load: OwnLoad,
+    run: RunPlan,
+    { index, count, data }: WorkerPlace & Pick<OwnLoadContext, 'data'>,
+  ) {
     const context = { system: run.system, data, seed: `${run.seed}/worker ${index}` };
     this.#load = load;
     this.#worker = { index, count, random: makeRandom(context.seed).fork('entries') };
@@ -28,10 +40,10 @@ export class OwnLoadGenerator {
   }
 
   async run(
-    { nodes, ratePerSecond }: LoadJob,
+    { nodes, ratePerSecond }: { nodes: readonly NodeId[]; ratePerSecond: number | undefined },
     time: LoadTiming,
     urlOf: (node: NodeId) => string,
-  ): Promise<Omit<JobResult, 'reads' | 'insertedKeys' | 'wrongReads'>> {
+  ): Promise<LoadResultByFunction & { readonly misses: ReadonlyMap<string, number> }> {
     const { entries } = this.#load;
     const names = entries.map(({ name }) => name);
     const misses = new Map(names.map((name) => [name, 0]));

@@ -3,7 +3,8 @@ import type { Client, Completion, Invocation } from '../../../contracts/client.t
 import { defined } from '../../../lib/assert.ts';
 import type { SeededRandomGenerator } from '../../../lib/prng.ts';
 import type { SystemUnderTest } from '../../../plan/system.ts';
-import type { KeySpaceSettings } from './operations.ts';
+import type { KeyDistribution } from './keys.ts';
+import type { ValueSizes } from './values.ts';
 
 export interface OwnEntry {
   /** Names the row, and the entry in thresholds and metrics. See `nameEntries`. */
@@ -48,7 +49,7 @@ export interface OwnSession extends AsyncDisposable {
 /** The surroundings of the sessions of one worker. */
 export interface OwnLoadContext {
   readonly system: SystemUnderTest;
-  readonly data: KeySpaceSettings;
+  readonly data: ValueSizes & { readonly keys: number; readonly distribution: KeyDistribution };
   /** Differs between the workers. */
   readonly seed: string;
 }
