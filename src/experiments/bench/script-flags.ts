@@ -63,7 +63,7 @@ export function readScripts(
   // Git may check out the same script with other line ends.
   const work = entries.map(({ weight, text }) => [weight, text.replaceAll('\r\n', '\n')]);
   const digest = digestLoad([work, queryMode, variables.map(String).toSorted()]);
-  return { type: 'script', entries, ...settings, digest, usesData: false, seed: String(seed) };
+  return { type: 'script', entries, ...settings, digest, usesData: false, seed };
 }
 
 /** For a load without scripts. @throws UserError (`usage`, GONG-E891) */

@@ -47,8 +47,8 @@ async function createProject(stack: AsyncDisposableStack, { id, isShort }: Scena
     call,
     write: (name: string, text: string) => writeFile(path.join(directory, name), text),
     /** Returns the counts of each script. */
-    async bench(flags: string, exit = 0): Promise<Record<string, OperationCounts | undefined>> {
-      const { figures, verdict } = await call<BenchJson>(`bench ${flags} ${load}`, exit);
+    bench: async (flags: string): Promise<Record<string, OperationCounts | undefined>> => {
+      const { figures, verdict } = await call<BenchJson>(`bench ${flags} ${load}`, 0);
       must(verdict === null, 'a script has a verdict');
       return figures[0]?.functions ?? {};
     },

@@ -61,11 +61,15 @@ test.each([
 
 test.each([1, 2, 3, 16, 17, 1000])('permute has no collisions in a range of %i', (size) => {
   const indexes = Array.from({ length: size }, (_, i) => i);
-  const permute = (shift: number, seed: number): number[] =>
-    indexes.map((i) => Number(createEvaluator(`permute(${i + shift}, ${size}, ${seed})`)()));
-  expect(permute(0, 1).toSorted((a, b) => a - b)).toEqual(indexes);
-  expect(permute(-size, 1)).toEqual(permute(0, 1));
-  if (size > 3) expect(new Set([indexes, permute(0, 1), permute(0, 2)].map(String)).size).toBe(3);
+  const permute = (shift: number): number[] =>
+    indexes.map((i) => Number(createEvaluator(`permute(${i + shift}, ${size}, 1)`)()));
+  expect(permute(0).toSorted((a, b) => a - b)).toEqual(indexes);
+  expect(permute(-size)).toEqual(permute(0));
+});
+
+test('the seed selects the permutation', () => {
+  const positions = [1, 2, 2 ** 32 + 1].map((seed) => describeResult(`permute(5, 1e9, ${seed})`));
+  expect(new Set([...positions, 'int 5']).size).toBe(4);
 });
 
 test('permute scatters neighbors over a range of 63 bits', () => {

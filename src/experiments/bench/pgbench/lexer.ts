@@ -73,8 +73,10 @@ export function* splitScript(source: string, dialect: SqlDialect): Generator<Scr
     const { blank, quoted, unclosed, variable } = match?.groups ?? {};
     const opening = match?.[0] ?? '';
     let token = opening === '/*' ? readComment(script, position, dialect) : opening;
-    if (unclosed !== undefined || token === undefined)
-      return yield { type: 'unclosed', line, opening };
+    if (unclosed !== undefined || token === undefined) {
+      yield { type: 'unclosed', line, opening };
+      return;
+    }
     if (token === '\\') {
       COMMAND_PATTERN.lastIndex = position;
       const [whole = token, name = '', rest = ''] = COMMAND_PATTERN.exec(script) ?? [];

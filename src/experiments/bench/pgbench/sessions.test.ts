@@ -33,8 +33,15 @@ function startClient(texts: readonly string[], { result, worker = '', ...setting
   const entries = texts.map((text) => ({ name: 'a', weight: 1, source: '', file: 'a.sql', text }));
   const client = prepareScriptClients(
     {
-      ...{ type: 'script', entries, digest: '', usesData: false, seed: '1' },
-      ...{ protocol: 'postgres', queryMode: 'simple', variables: [], ...settings },
+      type: 'script',
+      entries,
+      digest: '',
+      usesData: false,
+      seed: '1',
+      protocol: 'postgres',
+      queryMode: 'simple',
+      variables: [],
+      ...settings,
     },
     makeRandom(worker),
   )(session, 7);
