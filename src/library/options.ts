@@ -32,6 +32,8 @@ export interface HuntOptions
 type LoadOptions = Optional<{
   request: readonly string[];
   header: readonly string[];
+  define: readonly string[];
+  queryMode: 'simple' | 'extended' | 'prepared';
   operations: string;
   connections: Count;
   workers: Count;
