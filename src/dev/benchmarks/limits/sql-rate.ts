@@ -50,7 +50,7 @@ async function measureGong(
   flags: string,
   { directory, id }: ServerContext,
 ): Promise<Turn> {
-  const load = `--connections ${CONNECTIONS} --workers 1 --warmup 2s --duration ${SECONDS}s --json`;
+  const load = `--connections ${CONNECTIONS} --workers 1 --warmup 4s --duration ${SECONDS}s --json`;
   const args = [program, ...`bench ${flags} ${load}`.split(' ')];
   const { stdout } = await startProcess(args, { id, cwd: directory, exit: 0 }).ended;
   const { figures }: BenchJson = JSON.parse(stdout);
