@@ -1,5 +1,10 @@
 import type { Command } from 'commander';
 
+/** Has no default, because any value would select the load of a benchmark. */
+function append(text: string, previous: readonly string[] = []): readonly string[] {
+  return [...previous, text];
+}
+
 /** Adds the flags of the load that `gong bench`, `gong compare` and `gong sweep` share. */
 export function addLoadFlags(command: Command, scope: 'bench' | 'series'): Command {
   const isBench = scope === 'bench';
@@ -7,7 +12,7 @@ export function addLoadFlags(command: Command, scope: 'bench' | 'series'): Comma
     'write, read, read:MODE, insert, scan, cas, txn, ycsb-a to ycsb-f, mixed:90/10 (reads/writes), or a mix such as read:70+update:20+insert:5+scan:3+read-modify-write:2';
   if (!isBench)
     command.optionsGroup(
-      'Load of a benchmark (any of these options, or a YCSB file as --workload):',
+      'Load of a benchmark (any of these options, or pgbench scripts or a YCSB file as --workload):',
     );
   return command
     .option(
@@ -17,6 +22,21 @@ export function addLoadFlags(command: Command, scope: 'bench' | 'series'): Comma
         : `${operations} (default: mixed:50/50)`,
     )
     .option(
+      '--request <text>',
+      "your own HTTP request or Redis command as '[NAME: ]REQUEST[@WEIGHT]', such as 'GET /users/{key}@9'; repeatable",
+      append,
+    )
+    .option(
+      '--header <text>',
+      "header of each HTTP request, where env:NAME reads a variable, such as 'Authorization: Bearer env:TOKEN'; repeatable",
+      append,
+    )
+    .option('--define <name=value>', 'variable of the pgbench scripts; repeatable', append)
+    .option(
+      '--query-mode <name>',
+      'how pgbench scripts send statements to PostgreSQL: simple, extended or prepared (default: simple)',
+    )
+    .option(
       `--connections <${isBench ? 'list' : 'n'}>`,
       isBench
         ? 'comma-separated connection counts, measured in turn (default: 1,16,64)'
@@ -24,7 +44,7 @@ export function addLoadFlags(command: Command, scope: 'bench' | 'series'): Comma
     )
     .option(
       '--keys <n>',
-      'number of keys that the load phase writes, up to 10000000 (default: 1000)',
+      'number of keys that the load phase writes or {key} selects, up to 10000000 (default: 1000)',
     )
     .option(
       '--distribution <name>',
@@ -42,6 +62,10 @@ export function addLoadFlags(command: Command, scope: 'bench' | 'series'): Comma
     .option(
       '--workers <n>',
       'processes that share the connections and the rate (default: as the cores allow; 1 for a target file or driver)',
+    )
+    .option(
+      '--init <script>',
+      "prepare each new store with a .sql file or a command, such as 'pgbench -i'",
     )
     .option('--all-nodes', 'spread the connections over all nodes instead of using the leader')
     .option(

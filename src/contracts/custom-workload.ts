@@ -46,7 +46,7 @@ export interface InvariantContext {
  */
 export type Invariant = (context: InvariantContext) => unknown;
 
-/** The export `workload` of a file such as `--workload ./seats.ts`. It needs a model or invariants. */
+/** The export `workload` of a file such as `--workload ./seats.ts`. Only a benchmark accepts one without a model or invariants. */
 export interface WorkloadDefinition<
   State = unknown,
   ModelFunction extends string = string,
@@ -60,7 +60,7 @@ export interface WorkloadDefinition<
       ? (context: OperationContext) => Json | undefined
       : never;
   };
-  /** The relative frequency of each function. The default is 1. */
+  /** The relative frequency of each function. The default is 1. With 0, a function runs only as `finalRead`. */
   readonly weights?: { readonly [Name in NoInfer<F>]?: number };
   /**
    * The function that reveals the state of a key without changing it. If `operations` lacks it, it runs

@@ -30,6 +30,10 @@ export interface HuntOptions
     }> {}
 
 type LoadOptions = Optional<{
+  request: readonly string[];
+  header: readonly string[];
+  define: readonly string[];
+  queryMode: 'simple' | 'extended' | 'prepared';
   operations: string;
   connections: Count;
   workers: Count;
@@ -40,6 +44,7 @@ type LoadOptions = Optional<{
   allNodes: boolean;
   knee: string;
   maxErrorRate: string;
+  init: string;
 }>;
 
 /** The flags of `gong bench`, in camel case. */

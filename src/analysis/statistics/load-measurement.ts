@@ -46,7 +46,11 @@ export interface LoadMeasurement extends OperationCounts {
   /** For a mix or a custom workload: the latency of each operation type, such as `insert`. */
   readonly latencyByType?: Readonly<Record<string, LatencySummary>>;
   /** For the same loads: the outcomes of each function. */
-  readonly functions?: Readonly<Record<string, OperationCounts & { readonly histogram: string }>>;
+  readonly functions?: Readonly<
+    Record<string, OperationCounts & Pick<LoadMeasurement, 'histogram' | 'misses'>>
+  >;
+  /** For the user's own load: how many of the successful operations found no data. */
+  readonly misses?: number;
   /** In an open loop: the part of the latency that the load generator's timers have added. */
   readonly startDelay?: LatencySummary;
   /** The share of the reads that found no value, which a read mode with stale reads allows. */
@@ -84,6 +88,9 @@ export interface LoadMeasurement extends OperationCounts {
 /** Why a rate did not satisfy a bound. `backlog`: operations completed more slowly than they were due. */
 export type OverloadReason = 'errors' | 'latency' | 'backlog';
 
+/** The part of the load generator that ended a search, whose result is then only a lower bound. */
+export type KneeLimit = 'connections' | 'generator';
+
 /** The highest rate that met a latency bound, and the lowest higher rate that violated it. */
 export interface ThroughputKnee extends Pick<
   LoadMeasurement,
@@ -96,6 +103,12 @@ export interface ThroughputKnee extends Pick<
   readonly brokenPerSecond: number | null;
   /** Every reason that applies at `brokenPerSecond`. */
   readonly brokenBy: readonly OverloadReason[];
+  /** Null if the store ended the search. This and the following fields are absent in older results. */
+  readonly limitedBy?: KneeLimit | null;
+  /** The connections at the end of the search. `connections` is their number at its start. */
+  readonly finalConnections?: number;
+  /** The sum of the measured intervals of the search. */
+  readonly coveredSeconds?: number;
 }
 
 type DerivedField = 'latency' | 'histogram' | 'spectrum' | 'errors' | 'errorRate';
@@ -117,12 +130,23 @@ export function deriveFigures(
 
 /** Returns a measurement for each function of a load, with the function as its operation. */
 export function splitByFunction(one: LoadMeasurement): readonly LoadMeasurement[] {
-  return Object.entries(one.functions ?? {}).map(([operation, { histogram, ...counts }]) => ({
-    ...one,
-    ...deriveFigures(LatencyHistogram.decode(histogram), counts),
-    operation,
-    perSecond: counts.succeeded === 0 ? 0 : (one.perSecond * counts.succeeded) / one.succeeded,
-  }));
+  return Object.entries(one.functions ?? {}).map(
+    ([operation, { histogram, misses, ...counts }]) => ({
+      ...one,
+      ...deriveFigures(LatencyHistogram.decode(histogram), counts),
+      ...(misses !== undefined && { misses }),
+      operation,
+      perSecond: counts.succeeded === 0 ? 0 : (one.perSecond * counts.succeeded) / one.succeeded,
+    }),
+  );
+}
+
+/** Returns the share of the successful operations of an own load that found no data. */
+export function findMissShare({
+  misses = 0,
+  succeeded,
+}: Pick<LoadMeasurement, 'misses' | 'succeeded'>): number {
+  return misses === 0 ? 0 : misses / succeeded;
 }
 
 /** Completes a measurement of an older result, which counts its errors but not their kinds. */

@@ -839,6 +839,14 @@ export const ERROR_TEXTS: ErrorTexts = {
     'Gong could not delete the objects of the run in a Kubernetes namespace',
     'run the kubectl delete command in the message; the history was still checked',
   ],
+  E890: [
+    'a pgbench script has a syntax error, a variable that is never set, or a construct that Gong does not support',
+    'correct the line that the message names',
+  ],
+  E891: [
+    'a pgbench script is unreadable, or does not suit the target or the other options',
+    'for example --target postgres --workload ./read.sql@9,./order.sql@1 --define customers=5000',
+  ],
   E900: [
     "a node exited, perhaps because a signal failed a call with EINTR under Gong's system call filter",
     'install the signal handlers of the store with SA_RESTART, or use --cluster docker',
@@ -913,7 +921,7 @@ export const ERROR_TEXTS: ErrorTexts = {
     'use a single node for the server, and run on local processes',
   ],
   E961: [
-    'the script or command that an entry of uses names as init has failed',
+    'the script or command of --init, or of init in an entry of uses, has failed',
     'correct the script or command; it runs without superuser privileges in the server',
   ],
   E962: [
@@ -933,7 +941,10 @@ export const ERROR_TEXTS: ErrorTexts = {
     'send all traffic between nodes to the addresses in peers, or remove --rtt',
   ],
   E980: ['Gong cannot start nodes on Windows', 'run Gong in WSL 2'],
-  E981: ['a YCSB workload file was passed to a command that checks a workload'],
+  E981: [
+    'a YCSB workload file or a pgbench script was passed to a command that checks a workload',
+    'pass the file to gong bench, gong compare or gong sweep',
+  ],
   E982: [
     'a YCSB workload file has an invalid value, exceeds 1 MiB, or is not for the core workload',
     'correct the property, or shorten the file; a comment needs a line of its own',
@@ -945,6 +956,19 @@ export const ERROR_TEXTS: ErrorTexts = {
   E984: [
     'a comparison has several mixes or several numbers of connections',
     'for example --operations read:80+update:20 --connections 32; repeat the command for another load',
+  ],
+  E965: [
+    '--init names an unusable file, or the store is already running',
+    'correct or remove --init',
+  ],
+  E966: ['a replica did not receive the data of --init', "check the replica's log"],
+  E975: [
+    'a request of --request is invalid, or the weights of a load add up to 0',
+    "for example --request 'GET /users/{key}@9'",
+  ],
+  E976: [
+    'a header is invalid, shows a secret, or names an empty variable',
+    "for example --header 'Authorization: Bearer env:TOKEN'",
   ],
   E970: ['this machine cannot trace nodes, which clock faults need', 'run gong doctor'],
 };

@@ -23,13 +23,19 @@ import {
   benchSettingsForManifest,
   readBenchConfig,
 } from './config.ts';
-import { BENCH_SCHEMA_VERSION, type BenchResults, hasValidFigures } from './document.ts';
+import {
+  BENCH_SCHEMA_VERSION,
+  type BenchResults,
+  hasValidFigures,
+  type StoredOwnLoad,
+} from './document.ts';
 import { checkErrorRate, checkLoadPhase, checkReadBack, checkReads } from './error-rate.ts';
 import { OPERATION_TIMEOUT_NS } from './load/ledger.ts';
 import type { BenchResultsAccumulator } from './load/matrix.ts';
 import { LOAD_VERSION } from './load/operations.ts';
 import { sumWrongReads } from './load/read-verifier.ts';
 import { checkSchedule } from './load/schedule.ts';
+import { BenchCluster } from './load/store.ts';
 import { runAllMeasurements } from './measure-all.ts';
 import { decideBenchResult } from './outcome.ts';
 import { type BenchReport, reportBench, saveEarlierRepetition } from './report.ts';
@@ -168,10 +174,16 @@ async function runRepetition(
     readyMs: 0,
   };
   const log = (text: string): void => sendNote(control, text);
-  const load = { paths, clock, log, measured };
+  const load = { paths, clock, log, measured, control };
   const hooks: RunHooks = {
     nemeses: new Map(),
     pausesProbes: config.isCounting,
+    async prepare(cluster, signal) {
+      if (config.init === undefined) return;
+      log('running --init\n');
+      const store = new BenchCluster(run.system.target, cluster, false);
+      await waitFor(control, 'running --init', config.init.run(store, paths.logsDir, signal));
+    },
     beside: (cluster, signal, current) =>
       runAllMeasurements({ ...load, config: { ...config, run: current } }, cluster, signal),
   };
@@ -209,7 +221,9 @@ async function runRepetition(
   return {
     footprints: [
       ...(previous?.footprints ?? []),
-      (await hasOperations(paths)) ? footprint : undefined,
+      (await hasOperations(paths)) || (!run.rules.hasClients && readyMs > 0)
+        ? footprint
+        : undefined,
     ],
     runs: [
       ...runs,
@@ -238,7 +252,7 @@ async function runRepetition(
       ...listPlanWarnings(run),
       ...config.warnings,
       ...[describeDocumentedAnomalies(analyzed.plan.workloads[0], run.system.readMode)].filter(
-        (note) => note !== undefined,
+        (note): note is string => note !== undefined && run.rules.hasClients,
       ),
       ...(shard === undefined ? [] : [describeShard(shard, texts.length > 0)]),
     ],
@@ -256,6 +270,8 @@ async function runRepetition(
       loadVersion: LOAD_VERSION,
       workers: config.workers,
       ...(config.workloadFile !== undefined && { workload: flags.workload ?? '' }),
+      ...(config.own && { ownLoad: toStoredLoad(config.own) }),
+      ...(!run.rules.hasClients && { isUnchecked: true }),
       rtt: run.system.roundTrips?.description,
       isolation: findPlannedIsolation(run),
       ...(config.warnings.length > 0 && { warnings: config.warnings }),
@@ -271,6 +287,11 @@ async function runRepetition(
       ...results,
     },
   };
+}
+
+function toStoredLoad({ type, digest, usesData, entries }: StoredOwnLoad): StoredOwnLoad {
+  const stored = entries.map(({ name, weight, source }) => ({ name, weight, source }));
+  return { type, digest, usesData, entries: stored };
 }
 
 function describeShard({ index, count }: Shard, hasThresholds: boolean): string {

@@ -13,14 +13,19 @@ import { KEY_DISTRIBUTIONS } from './load/keys.ts';
 import { LATENCY_QUANTILES, type LatencyBound } from './load/knee.ts';
 import { YCSB_WORKLOADS } from './load/mix.ts';
 import { type BenchOperation, KEY_COUNT_MAX, type KeySpaceSettings } from './load/operations.ts';
+import type { OwnLoad } from './load/own-kinds.ts';
 import { findValueBytesMax, type IntegerRange, type ValueSizes } from './load/values.ts';
-import { parseOperations, toWorkloadMix } from './operations-flag.ts';
+import { parseOperations, toOwnOperation, toWorkloadMix } from './operations-flag.ts';
 import type { YcsbLoad } from './ycsb-file.ts';
 import type { RunPlan } from '../../plan/run-plan.ts';
 
 /** The flags of a load that a run lacks. Each selects that load in `gong compare` and `gong sweep`. */
 export const LOAD_FLAG_NAMES = [
   'operations',
+  'request',
+  'header',
+  'define',
+  'queryMode',
   'keys',
   'distribution',
   'valueSize',
@@ -30,10 +35,17 @@ export const LOAD_FLAG_NAMES = [
   'workers',
   'maxErrorRate',
   'allNodes',
+  'init',
 ] as const;
 
+type RepeatableFlag = 'request' | 'header' | 'define';
+
 export type LoadFlags = {
-  readonly [Name in (typeof LOAD_FLAG_NAMES)[number]]?: Name extends 'allNodes' ? boolean : string;
+  readonly [Name in (typeof LOAD_FLAG_NAMES)[number]]?: Name extends 'allNodes'
+    ? boolean
+    : Name extends RepeatableFlag
+      ? readonly string[]
+      : string;
 };
 
 export interface TimedLoadFlags extends LoadFlags {
@@ -71,6 +83,7 @@ const DEFAULT_MAX_ERROR_RATE = '5%';
 /** The knee is the highest rate that the store serves without errors. */
 const KNEE_SEARCH_MAX_ERROR_RATE = '0%';
 const CONNECTIONS_MAX = 2000;
+const ADDED_CONNECTIONS_MAX = 1024;
 const VALUE_BYTES_MAX = 2 ** 20;
 const IN_FLIGHT_BYTES_MAX = 128 * 2 ** 20;
 
@@ -84,6 +97,7 @@ export function parseLoad(
   given: TimedLoadFlags,
   file: YcsbLoad | undefined,
   run: RunPlan,
+  own?: OwnLoad,
 ): BenchLoad {
   const flags = { ...file?.flags, ...given };
   const { rate, knee, isCompared } = flags;
@@ -95,10 +109,15 @@ export function parseLoad(
       parseIntegerFlag('--connections', text.trim(), { min: 1, max: CONNECTIONS_MAX }),
     );
   const isCustom = flags.workload !== undefined && file === undefined;
-  const operations = isCustom
-    ? [toWorkloadMix(run)]
-    : parseOperations(flags.operations ?? defaults.operations, run);
-  const { distribution, valueSize } = operations.some(({ name }) => YCSB_WORKLOADS.has(name))
+  const operations =
+    own !== undefined
+      ? [toOwnOperation(own, run)]
+      : isCustom
+        ? [toWorkloadMix(run)]
+        : parseOperations(flags.operations ?? defaults.operations, run);
+  const { distribution, valueSize } = operations.some(
+    ({ type, name }) => type === 'ycsb' && YCSB_WORKLOADS.has(name),
+  )
     ? YCSB_DEFAULT_DATA
     : DEFAULT_DATA;
   const data = {
@@ -129,7 +148,12 @@ export function parseLoad(
     knee:
       knee === undefined
         ? undefined
-        : { ...parseKneeLatencyBound(knee), maxErrorRate, isThorough: isCompared },
+        : {
+            ...parseKneeLatencyBound(knee),
+            maxErrorRate,
+            isThorough: isCompared,
+            connectionsMax: findConnectionsMax(flags, run, findValueBytesMax(data)),
+          },
     maxErrorRate,
   };
 }
@@ -179,6 +203,17 @@ function checkInFlightBytes(valueBytes: number, connections: number): void {
     why: `more than ${formatSize(IN_FLIGHT_BYTES_MAX)} would be in flight at once`,
     fix: 'use fewer --connections, or a smaller --value-size',
   });
+}
+
+/** A search adds no connections to a server that others may use, and none that each cost a process. */
+function findConnectionsMax(
+  { connections }: LoadFlags,
+  { system: { clusterKind, target } }: RunPlan,
+  valueBytes: number,
+): number | undefined {
+  if (connections !== undefined || !clusterKind.startsNodes || target.hasCostlyClients === true)
+    return undefined;
+  return Math.min(ADDED_CONNECTIONS_MAX, Math.floor(IN_FLIGHT_BYTES_MAX / valueBytes));
 }
 
 function parseKneeLatencyBound(text: string): Omit<LatencyBound, 'maxErrorRate'> {

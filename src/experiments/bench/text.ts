@@ -8,6 +8,7 @@ import { formatPercent, plural } from '../../lib/text.ts';
 import {
   describeMeasurement,
   fellBehindTargetRate,
+  findMissShare,
   findThroughputLimit,
   type LoadMeasurement,
   type OverloadReason,
@@ -16,12 +17,17 @@ import {
   type ResourceUse,
 } from '../../analysis/statistics/load-measurement.ts';
 import {
+  findKneeLimit,
   findKneeMeasurement,
-  isLimitedByConnections,
   type MeasurementSummary,
-  summarizeMeasurements,
+  summarizeWithEntries,
 } from '../../analysis/statistics/bench-summary.ts';
-import { buildBenchSummaryTable, describeRepetitions } from '../../report/bench.ts';
+import {
+  buildBenchSummaryTable,
+  describeKneeCoverage,
+  describeRepetitions,
+  KNEE_LIMIT_TEXTS,
+} from '../../report/bench.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { BenchConfig } from './config.ts';
@@ -33,6 +39,7 @@ import { describeWrites } from '../guards/footprint.ts';
 import { findLongestErrorStallNs } from './thresholds.ts';
 import { findSlowestNode } from '../../analysis/staleness/visibility-summary.ts';
 import { buildVisibilityTable, formatVisibility } from '../../report/text/visibility.ts';
+import { describeEntries } from './own-entries.ts';
 import { describeDataSet } from './data-set.ts';
 import { describeDrift, findDrift } from '../../analysis/statistics/drift.ts';
 import { describeRoundTrips } from '../../plan/flags/round-trips.ts';
@@ -41,8 +48,6 @@ import { describeTopology } from '../../plan/topology.ts';
 
 /** Above this CPU use by other programs, the results get a warning. */
 const BACKGROUND_LOAD_WARNING_CORES = 0.35;
-export const BUSY_CONNECTIONS_WARNING =
-  'all connections were busy, so the store may sustain more; raise --connections';
 const LATENCY_COLUMNS = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
 
 export function describeBenchPlan(config: BenchConfig, isDryRun = false): string {
@@ -53,7 +58,7 @@ export function describeBenchPlan(config: BenchConfig, isDryRun = false): string
   const isolation = findPlannedIsolation(run);
   const pace =
     knee !== undefined
-      ? `open loop, raising the rate until it violates ${knee.text}`
+      ? `open loop, raising the rate until it violates ${knee.text}${knee.connectionsMax === undefined ? '' : `, with up to ${knee.connectionsMax} connections if they help`}`
       : ratePerSecond === undefined
         ? 'closed loop'
         : `open loop at ${ratePerSecond}/s`;
@@ -63,9 +68,14 @@ export function describeBenchPlan(config: BenchConfig, isDryRun = false): string
     ...describeTopology(system.topology),
     ...describeRoundTrips(system),
     `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections to ${describeLoadedNodes(config)}`,
-    config.workloadFile === undefined
-      ? `  data      ${describeDataSet(data)}`
-      : `  workload  ${config.workloadFile}`,
+    ...describeEntries(config.own?.entries ?? []).map((line) => `  entry     ${line}`),
+    ...(config.own?.usesData === false
+      ? []
+      : [
+          config.workloadFile === undefined
+            ? `  data      ${describeDataSet(data)}`
+            : `  workload  ${config.workloadFile}`,
+        ]),
     ...(isolation === undefined ? [] : [`  isolation ${isolation}`]),
     ...describeWrites(system, !isDryRun && repetitions === 1),
     `  each      ${formatDuration(measuredMs * 1e6)}${config.hasCeiling ? ', and half as long on a bare HTTP server' : ''}`,
@@ -97,7 +107,7 @@ export function describeBenchResults(results: BenchResults): string {
   const { figures } = results;
   if (figures.length === 0) return 'nothing was measured\n';
   const isRepeated = figures.some(({ repetition = 1 }) => repetition > 1);
-  const summaries = summarizeMeasurements(results);
+  const summaries = summarizeWithEntries(results);
   const tables = isRepeated
     ? [buildSummaryTable(summaries), buildBenchVisibilityTable(figures)]
     : buildMeasurementTables(figures);
@@ -121,6 +131,7 @@ export function listBenchNotes({
     ...describeBottlenecks(figures),
     ...describeStartDelay(figures),
     ...knees.map((knee): Note => ['knee', describeKnee(knee, figures)]),
+    ...describeKneeCoverage({ figures, knees }).map((text): Note => ['covers', text]),
     ...figures.flatMap((one) => [
       ...describeErrors(describeMeasurement(one), one),
       ...(one.ceiling === null
@@ -132,6 +143,7 @@ export function listBenchNotes({
       sumCounts([unmeasured, ...figures.map(({ leadIn }) => leadIn)]),
     ),
     ...describeErrors('checked clients', canaries),
+    ...describeMisses(figures),
     ...describeCaveats(figures),
     // A search overloads the store on purpose.
     ...(knees.length > 0 ? [] : figures).flatMap((one): Note[] => {
@@ -161,7 +173,10 @@ export function buildMeasurementTables(figures: readonly LoadMeasurement[]): rea
 
 type TableRow = Readonly<Record<string, string>>;
 
-function buildPerformanceRow(figures: LoadMeasurement): TableRow {
+function buildPerformanceRow(
+  figures: LoadMeasurement,
+  hasMisses = (figures.misses ?? 0) > 0,
+): TableRow {
   const { perSecond, askedPerSecond, ceilingPerSecond, latency, errors, writesPerSync } = figures;
   const stallNs = findLongestErrorStallNs(figures);
   return {
@@ -180,6 +195,7 @@ function buildPerformanceRow(figures: LoadMeasurement): TableRow {
     started: String(figures.started),
     errors: String(errors),
     'error rate': formatPercent(figures.errorRate),
+    misses: hasMisses ? formatPercent(findMissShare(figures)) : '',
     'writes/fsync': writesPerSync === null ? '' : writesPerSync.toFixed(1),
   };
 }
@@ -193,13 +209,16 @@ function buildTypeRows(figures: LoadMeasurement): readonly TableRow[] {
           ...buildLatencyCells(latency),
         }))
       : splitByFunction(figures).map((one) => ({
-          ...buildPerformanceRow({
-            ...one,
-            visibility: [],
-            askedPerSecond: null,
-            ceilingPerSecond: null,
-            writesPerSync: null,
-          }),
+          ...buildPerformanceRow(
+            {
+              ...one,
+              visibility: [],
+              askedPerSecond: null,
+              ceilingPerSecond: null,
+              writesPerSync: null,
+            },
+            (figures.misses ?? 0) > 0,
+          ),
           operation: `  ${one.operation}`,
         }));
   return rows.length > 1 ? rows : [];
@@ -260,7 +279,9 @@ function omitEmptyColumns(label: string, rows: readonly TableRow[]): TableBlock 
 function describeKnee(knee: ThroughputKnee, figures: readonly LoadMeasurement[]): string {
   const { bound, keptPerSecond, brokenPerSecond, brokenBy } = knee;
   const subject = `${describeMeasurement({ ...knee, askedPerSecond: null })}:`;
-  const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s meets ${bound}`;
+  const { connections } = findKneeMeasurement(figures, knee, keptPerSecond) ?? knee;
+  const added = connections > knee.connections ? ` with ${connections} connections` : '';
+  const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s meets ${bound}${added}`;
   const broken = findKneeMeasurement(figures, knee, brokenPerSecond);
   if (broken === undefined) return `${subject} ${kept}, and no rate violated the bound`;
   const reasons: Record<OverloadReason, string> = {
@@ -269,8 +290,24 @@ function describeKnee(knee: ThroughputKnee, figures: readonly LoadMeasurement[])
     backlog: `is not reached (${formatInteger(broken.perSecond)}/s completed)`,
   };
   const why = brokenBy.map((reason) => reasons[reason]).join(' and ') || 'is too high';
-  const hint = isLimitedByConnections(figures, knee) ? `; ${BUSY_CONNECTIONS_WARNING}` : '';
+  const limit = findKneeLimit(figures, knee);
+  const hint =
+    limit === null ? '' : `; the knee is a lower bound, because ${KNEE_LIMIT_TEXTS[limit]}`;
   return `${subject} ${kept}; ${brokenPerSecond}/s ${why}${hint}`;
+}
+
+/** The tables of repeated measurements have no column for the misses. */
+function describeMisses(figures: readonly LoadMeasurement[]): readonly Note[] {
+  const entries = figures.flatMap(({ functions = {} }) => Object.entries(functions));
+  const byName = Map.groupBy(entries, ([name]) => name);
+  const shares = Array.from(byName).flatMap(([name, parts]) => {
+    const sum = (field: 'misses' | 'succeeded'): number =>
+      parts.reduce((total, [, one]) => total + (one[field] ?? 0), 0);
+    const share = findMissShare({ misses: sum('misses'), succeeded: sum('succeeded') });
+    return share === 0 ? [] : [`${formatPercent(share)} of ${name}`];
+  });
+  if (shares.length === 0) return [];
+  return [['misses', `${shares.join(', ')} found no data; a miss counts as a success`]];
 }
 
 function describeCaveats(figures: readonly LoadMeasurement[]): readonly Note[] {

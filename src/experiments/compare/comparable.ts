@@ -24,6 +24,7 @@ const LOAD_SETTING_KEYS = [
   'warmup',
   'allNodes',
   'workers',
+  'init',
 ] as const;
 
 /** A manifest lacks the options that were not set and have no default. Its `workload` holds settings. */
@@ -49,6 +50,7 @@ const MUST_MATCH_PROPERTIES: readonly (readonly [string, (run: Manifest) => Json
   ['method', ({ isSimultaneous }) => (isSimultaneous === true ? 'simultaneous' : 'sequential')],
   ['workload', ({ workload }) => workload],
   ['version of the benchmark load', findLoadVersion],
+  ['requests or scripts', ({ config }) => config['ownLoad'] ?? null],
   ['mix of value sizes', ({ config }) => config['valueSizes'] ?? null],
   ['scan lengths', ({ config }) => config['scanLengths'] ?? null],
   ['insert order', ({ config }) => config['insertOrder'] ?? 'hashed'],

@@ -15,11 +15,10 @@ import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import { describeRunLoad } from './load-text.ts';
+import { measureCoverage } from './coverage.ts';
+import { readPromise } from './promises.ts';
 import { findDrift } from '../../analysis/statistics/drift.ts';
-import {
-  findKneeMeasurement,
-  isLimitedByConnections,
-} from '../../analysis/statistics/bench-summary.ts';
+import { findKneeLimit, findKneeMeasurement } from '../../analysis/statistics/bench-summary.ts';
 import {
   findThroughputLimit,
   type LoadMeasurement,
@@ -61,6 +60,8 @@ export async function readMeasuredRun(
   const isPromised =
     anomalies.length > 0 && anomalies.every(({ excusedBy }) => excusedBy === 'promise');
   const valid = isPromised ? outcome?.losses?.undecided === undefined || 'unknown' : verdict?.valid;
+  const [kneeLimitedBy] =
+    bench?.knees.flatMap((knee) => findKneeLimit(bench.figures, knee) ?? []) ?? [];
   return {
     ...position,
     seed: manifest?.seed ?? '',
@@ -79,15 +80,21 @@ export async function readMeasuredRun(
     ...(statistics?.warmUp && { hasSettled: statistics.warmUp.hasSettled }),
     ...(record.faults.some(isUnfinishedFailover) && { hasUnfinishedFailover: true }),
     setup: manifest && describeRunLoad(manifest),
+    promise: readPromise(manifest),
+    coverage: isComplete ? measureCoverage(manifest, bench) : undefined,
+    kneeLimitedBy,
     ...(figures && {
-      emptyReadShare: figures.emptyReadShare,
-      limit:
-        bench?.knees.some((knee) => isLimitedByConnections(bench.figures, knee)) === true
-          ? 'connections'
-          : findThroughputLimit(figures),
+      emptyReadShare: figures.emptyReadShare ?? findReadMissShare(figures),
+      limit: kneeLimitedBy === 'connections' ? kneeLimitedBy : findThroughputLimit(figures),
       drift: bench?.knees.length === 0 ? findDrift(figures) : undefined,
     }),
   };
+}
+
+/** Gong cannot tell which entries of an own load read, so those with a miss count as its reads. */
+function findReadMissShare({ misses = 0, functions = {} }: LoadMeasurement): number | undefined {
+  const reads = Object.values(functions).filter((one) => (one.misses ?? 0) > 0);
+  return misses === 0 ? undefined : misses / sumCounts(reads).succeeded;
 }
 
 /** Returns the measurement of a benchmark, or the one at its knee. */
@@ -129,7 +136,7 @@ async function measureMetrics(
   metrics: readonly MetricDefinition[],
 ): Promise<MeasuredRun['values']> {
   const { statistics, load, paths } = record;
-  if (statistics === undefined) return {};
+  if (statistics === undefined && record.bench === undefined) return {};
   const leadership = measureLeadership(parseClusterLog(paths.cluster));
   const readsHistory = record.bench === undefined && metrics.some(({ name }) => isLagMetric(name));
   const lag = readsHistory ? await measureLag(record) : figures;

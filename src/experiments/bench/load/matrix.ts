@@ -4,7 +4,7 @@ import type {
   ThroughputKnee,
 } from '../../../analysis/statistics/load-measurement.ts';
 import type { Target } from '../../../contracts/target.ts';
-import { type LatencyBound, KneeSearch } from './knee.ts';
+import { findKnee, type LatencyBound } from './knee.ts';
 import { type BenchCombination, measureCombination, type MeasureOptions } from './measure.ts';
 import type { BenchOperation } from './operations.ts';
 import type { LoadPhase } from './populate.ts';
@@ -67,22 +67,32 @@ async function findThroughputKnee(
   options: MatrixOptions,
 ): Promise<void> {
   const { signal, onFigures, knees } = options;
-  const search = new KneeSearch(bound, combination.ratePerSecond ?? KNEE_SEARCH_START_RATE);
-  for (let rate = search.nextRate; rate !== undefined; rate = search.nextRate) {
-    const figures = await measureCombination({ ...combination, ratePerSecond: rate }, options);
-    if (signal.aborted) return countAsUnmeasured(figures, options);
-    onFigures(figures);
-    search.recordMeasurement(figures);
-  }
-  const { operation, connections } = combination;
-  knees.push({ operation: operation.name, connections, ...search.result });
+  const knee = await findKnee({
+    bound,
+    firstPerSecond: combination.ratePerSecond ?? KNEE_SEARCH_START_RATE,
+    connections: combination.connections,
+    async measure(ratePerSecond, connections) {
+      const load = { ...combination, ratePerSecond, connections };
+      const figures = await measureCombination(load, options);
+      if (signal.aborted) countAsUnmeasured(figures, options);
+      else onFigures(figures);
+      return signal.aborted ? undefined : figures;
+    },
+  });
+  if (knee !== undefined) knees.push({ operation: combination.operation.name, ...knee });
 }
 
 /** Runs each operation unmeasured, so that JIT compilation is done before the measurements. */
 async function warmUp(options: MatrixOptions): Promise<void> {
   const { operations, ratePerSecond, warmUpMs, signal } = options;
-  const uncounted = { ...options, leadInMs: 0, measuredMs: warmUpMs, onCounting: () => {} };
-  const connections = countWarmUpConnections(options.store.target, options.connections);
+  const uncounted = {
+    ...options,
+    leadInMs: 0,
+    measuredMs: warmUpMs,
+    onCounting: () => {},
+    isWarmUp: true,
+  };
+  const connections = countWarmUpConnections(options.store.target, options);
   for (const operation of operations) {
     if (signal.aborted) return;
     const combination = { operation, connections, ratePerSecond };
@@ -90,9 +100,14 @@ async function warmUp(options: MatrixOptions): Promise<void> {
   }
 }
 
-export function countWarmUpConnections(target: Target, measured: readonly number[]): number {
-  // Driver processes that no measurement uses would be warmed up for nothing.
-  return target.hasCostlyClients === true ? Math.max(...measured) : WARM_UP_CONNECTIONS;
+export function countWarmUpConnections(
+  target: Target,
+  { operations, connections }: Pick<MatrixOptions, 'operations' | 'connections'>,
+): number {
+  // Driver processes that no measurement uses would be warmed up for nothing. An own load may meet
+  // a store in use, which must get no more connections than the user has chosen.
+  const isLimited = target.hasCostlyClients === true || operations.some(({ own }) => own);
+  return isLimited ? Math.max(...connections) : WARM_UP_CONNECTIONS;
 }
 
 function countAsUnmeasured(figures: LoadMeasurement, { unmeasured }: MatrixOptions): void {

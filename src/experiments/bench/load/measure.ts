@@ -8,6 +8,7 @@ import { type LoadTiming, sleepUnlessAborted } from './load-timing.ts';
 import { ResourceMeter } from './meter.ts';
 import type { BenchOperation } from './operations.ts';
 import type { WrongReads } from './read-verifier.ts';
+import type { LoadProgressView, ShownLoad } from './progress.ts';
 import type { LoadSchedule } from './schedule.ts';
 import type { BenchCluster } from './store.ts';
 import type { WorkerPool } from './workers.ts';
@@ -34,6 +35,8 @@ export interface MeasureOptions extends Pick<LoadTiming, 'leadInMs' | 'measuredM
   readonly onCounting: (isCounting: boolean) => void;
   /** Called at the start and end of each measured interval of the store. */
   readonly onInterval?: (bound: 'fromNs' | 'toNs') => void;
+  readonly showProgress?: (load: ShownLoad) => LoadProgressView;
+  readonly isWarmUp?: boolean;
 }
 
 /** The bare server is measured for this share of the time, because it varies less than a store. */
@@ -61,8 +64,11 @@ export async function measureCombination(
   const time = { leadInMs, measuredMs, signal, ...reserved };
   if (reserved !== undefined)
     await sleepUnlessAborted(reserved.startAtMs - reserved.leadInMs - Date.now(), signal);
+  const isWarmUp = options.isWarmUp === true;
+  using view = options.showProgress?.({ ...combination, measuredMs, isWarmUp });
   const seen = await pool.run(load, {
     ...time,
+    onProgress: view && ((sample) => view.show(sample)),
     begin() {
       options.onCounting(true);
       options.onInterval?.('fromNs');
@@ -105,10 +111,18 @@ export async function measureCombination(
     ...deriveFigures(latency, counts),
     series,
     ...(seen.reads.empty > 0 && { emptyReadShare: seen.reads.empty / seen.reads.total }),
+    ...(seen.misses && { misses: seen.misses.values().reduce((sum, one) => sum + one, 0) }),
     ...(byType && {
       latencyByType: Object.fromEntries(usedTypes.map(([f, one]) => [f, one.latency.summary()])),
       functions: Object.fromEntries(
-        types.map(([f, one]) => [f, { ...one.counts, histogram: one.latency.encode() }]),
+        types.map(([f, one]) => [
+          f,
+          {
+            ...one.counts,
+            histogram: one.latency.encode(),
+            ...(seen.misses && { misses: seen.misses.get(f) ?? 0 }),
+          },
+        ]),
       ),
     }),
     ...(startDelay && { startDelay: startDelay.summary() }),
