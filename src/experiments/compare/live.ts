@@ -55,20 +55,17 @@ export function createPairView(
   { title, table = [] }: ProgressLabel,
 ): (side: 0 | 1) => RunProgressDisplay {
   const lines = ['', ''];
-  return (side) => {
-    let updates = 0;
-    return {
-      ...SILENT_VIEW,
-      progressIntervalNs: SECOND,
-      progress(progress) {
-        if (progress.totalNs <= LONG_RUN_NS) return;
-        const line = `  ${title}, cluster ${side + 1}  ${describeProgress(progress)}`;
-        lines[side] = line.trimEnd();
-        const logText = ++updates % UPDATES_PER_LOG_LINE === 0 ? line : '';
-        sendProgress(control, [...table.slice(0, TABLE_LINES_MAX), ...lines], logText);
-      },
-    };
-  };
+  return (side) => ({
+    ...SILENT_VIEW,
+    // The clusters take turns, so a single second may have no operation.
+    progressIntervalNs: UPDATES_PER_LOG_LINE * SECOND,
+    progress(progress) {
+      if (progress.totalNs <= LONG_RUN_NS) return;
+      const line = `  ${title}, cluster ${side + 1}  ${describeProgress(progress)}`;
+      lines[side] = line.trimEnd();
+      sendProgress(control, [...table.slice(0, TABLE_LINES_MAX), ...lines], line);
+    },
+  });
 }
 
 /** Returns the control of one benchmark of a series: its notes and its progress get the label, and errors pass. */
