@@ -45,7 +45,7 @@ export interface ClientEnvironment {
   readonly variables: Readonly<Record<string, string>>;
   /** Matches the inherited variables that would lead elsewhere. */
   readonly hidden: RegExp;
-  /** A command with this flag gets none of the `variables`. */
+  /** A command or script with this flag gets none of the `variables`. */
   readonly replacingFlag?: string;
 }
 

@@ -1,9 +1,13 @@
 /** Prepares a new server with the user's SQL script or command: a service's `init`, and `--init`. */
+import { readFileSync, statSync } from 'node:fs';
+import path from 'node:path';
 import type { ServerAccess, ServerCommand, StartedServers } from '../contracts/servers.ts';
 import { formatDuration, MILLISECOND } from '../lib/duration.ts';
 import { usageError } from '../lib/failure-message.ts';
 import { errorMessage } from '../lib/text.ts';
 import { unlessAborted } from '../lib/unless-aborted.ts';
+
+const SCRIPT_BYTES_MAX = 2 ** 20;
 
 export interface InitContext {
   /** The URL of the node that accepts writes, as `Cluster.url` gives it. */
@@ -81,13 +85,31 @@ function aimCommand(command: ServerCommand, { url, access }: InitContext): Serve
     text.replaceAll(/(?<!\$)\{(url|host|port)\}/g, (_, name: string) => values[name] ?? '');
   const { args = [] } = command;
   const { variables, replacingFlag } = access.clientEnvironment ?? {};
-  const hasFlag = replacingFlag !== undefined && args.some((one) => one.includes(replacingFlag));
+  const hasFlag = replacingFlag !== undefined && mentionsFlag(command, replacingFlag);
   const env = Object.entries({ DATABASE_URL: '{url}', ...(!hasFlag && variables), ...command.env });
   return {
     ...command,
     args: args.map(fill),
     env: Object.fromEntries(env.map(([name, value]) => [name, fill(value)])),
   };
+}
+
+/** Searches the command line, and the scripts that it names. */
+function mentionsFlag({ command, args = [], cwd = '.' }: ServerCommand, flag: string): boolean {
+  const words = [command, ...args].flatMap((one) => [one, ...one.split(/[\s'";]+/)]);
+  return words.some(
+    (word) => word.includes(flag) || readScript(path.resolve(cwd, word)).includes(flag),
+  );
+}
+
+/** Returns no text for a word that names no small, readable file. */
+function readScript(file: string): string {
+  try {
+    const stats = statSync(file);
+    return stats.isFile() && stats.size <= SCRIPT_BYTES_MAX ? readFileSync(file, 'latin1') : '';
+  } catch {
+    return '';
+  }
 }
 
 function describeTimeout(timeoutNs: number): string {

@@ -79,6 +79,13 @@ test.each([
   expect(readFileSync(file, 'utf8')).toBe(`${expected} 1\n`);
 });
 
+test('a script that passes --endpoints gets no variable that etcdctl would refuse', async () => {
+  const [script, file] = [path.join(directory, 'seed.sh'), path.join(directory, 'endpoints')];
+  writeFileSync(script, `echo --endpoints=$DATABASE_URL $ETCDCTL_ENDPOINTS >${file}`);
+  await runInit(`sh ${script}`, makeTarget('etcd'));
+  expect(readFileSync(file, 'utf8')).toBe('--endpoints=http://127.0.0.1:1\n');
+});
+
 test('a failing command is reported with its output, and gets no input', async () => {
   await expect(runInit('cat; echo no schema; exit 3', makeTarget('redis'))).rejects.toMatchObject({
     code: 'GONG-E961',
@@ -122,7 +129,9 @@ async function startPair(target: Target, settings = {}): Promise<Cluster> {
     settings,
     clusterId: 'test',
   });
-  onTestFinished(async () => await cluster[Symbol.asyncDispose]());
+  onTestFinished(async () => {
+    await cluster[Symbol.asyncDispose]();
+  });
   for (const node of cluster.nodes)
     await expect
       .poll(() => target.probe(cluster.url(node), 60 * SECOND), WAIT)

@@ -141,8 +141,10 @@ export function listServerTargets(): readonly string[] {
 }
 
 function isServerTarget(target: Target): boolean {
-  const { asServer, launch } = target;
-  return asServer !== undefined && asServer.hasMovingPrimary !== true && launch !== undefined;
+  const { asServer } = target;
+  return (
+    asServer !== undefined && asServer.hasMovingPrimary !== true && target.launch !== undefined
+  );
 }
 
 /** @throws UserError (`usage`): GONG-E143 for an invalid entry, GONG-E035 for a missing script */

@@ -176,8 +176,10 @@ export class Connection implements AsyncDisposable {
     let keepsAlive = false;
     parser[HTTPParser.kOnHeadersComplete] = ({ statusCode, shouldKeepAlive, headers }) => {
       if (this.#socket !== socket) return undefined;
-      if (this.#pending === undefined)
-        return void this.#failPendingRequest('the server sent a second response to one request');
+      if (this.#pending === undefined) {
+        this.#failPendingRequest('the server sent a second response to one request');
+        return undefined;
+      }
       this.#pending.status = statusCode;
       if (this.#keepsHeaders) this.#pending.rawHeaders = headers;
       keepsAlive = shouldKeepAlive;

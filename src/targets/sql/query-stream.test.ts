@@ -75,7 +75,7 @@ function connect({ open, wire }: typeof POSTGRES | typeof MYSQL) {
         () => 'ok',
         (error: unknown) => wire.classifyError(error)?.kind ?? 'other',
       ),
-    async respond(...chunks: readonly Buffer[]) {
+    respond: async (...chunks: readonly Buffer[]) => {
       for (const chunk of chunks) server.write(chunk);
       await setImmediate();
     },
