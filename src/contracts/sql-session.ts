@@ -38,10 +38,10 @@ export interface SqlFailure {
 }
 
 /** One connection to one server. It logs in on demand, and again after it was lost. */
-export interface SqlSession extends Disposable {
+export interface SqlSession extends AsyncDisposable {
   /**
    * Runs `work`, such as one pass through a script, within `deadlineNs` from now. If `work` rejects, an
-   * open transaction is rolled back. After a timeout, the connection is closed and `work` can send nothing.
+   * open transaction is rolled back. After a timeout, the statement is cancelled, and `work` can send nothing.
    *
    * @returns undefined for success; never rejects
    */

@@ -967,7 +967,7 @@ export const ERROR_TEXTS: ErrorTexts = {
     "for example --request 'GET /users/{key}@9'",
   ],
   E976: [
-    'a header is invalid, shows a secret, or names an empty variable',
+    'a header or query is invalid, shows a secret, or names an empty variable',
     "for example --header 'Authorization: Bearer env:TOKEN'",
   ],
   E970: ['this machine cannot trace nodes, which clock faults need', 'run gong doctor'],

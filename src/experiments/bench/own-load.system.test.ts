@@ -84,7 +84,7 @@ test('an HTTP API gets only the requests of the user, in their shares, and no re
       'add: POST /users {"id":{key},"name":{value},"note":"a {value}"}@20',
       'HEAD /users/0@10',
       'broken: GET /broken@2',
-      'typo: GET /helth',
+      'typo: PUT /usres/{key}?token=env:API_TOKEN',
     ],
     header: ['Authorization: Bearer env:API_TOKEN'],
     keys: 10,
@@ -99,17 +99,18 @@ test('an HTTP API gets only the requests of the user, in their shares, and no re
   const { get, add } = figures.functions ?? {};
   expect((get?.misses ?? 0) / (get?.succeeded ?? 0)).toBeCloseTo(0.5, 1);
   expect(add).toMatchObject({ misses: 0, failed: 0 });
-  expect(new Set(log.map(({ line }) => line))).toEqual(
+  const lines = log.map(({ line }) => line.replace(/usres\/\d/, 'usres'));
+  expect(new Set(lines)).toEqual(
     new Set([
       ...Array.from({ length: 10 }, (_, key) => `GET /api/users/${key}`),
       'POST /api/users',
       'HEAD /api/users/0',
       'GET /api/broken',
-      'GET /api/helth',
+      `PUT /api/usres?token=${encodeURIComponent(SECRET)}`,
     ]),
   );
   expect(new Set(log.map(({ token }) => token))).toEqual(new Set([`Bearer ${SECRET}`]));
-  expect(log.find(({ body }) => body !== '')).toMatchObject({
+  expect(log.find(({ line }) => line.startsWith('POST'))).toMatchObject({
     type: 'application/json',
     body: expect.stringMatching(/^\{"id":\d,"name":"[\w-]{20}","note":"a [\w-]{20}"\}$/),
   });

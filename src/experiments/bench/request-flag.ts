@@ -5,7 +5,7 @@ import { escapeToOneLine } from '../../lib/one-line.ts';
 import { isFieldPath, splitRequestTemplate } from '../../lib/request-template.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import type { SystemUnderTest } from '../../plan/system.ts';
-import { parseHeaders } from './load/headers.ts';
+import { checkQuerySecrets, parseHeaders } from './load/headers.ts';
 import type { CommandEntry, CommandLoad } from './load/own-commands.ts';
 import type { HttpEntry, HttpLoad } from './load/own-http.ts';
 import type { OwnEntry } from './load/own-load.ts';
@@ -101,6 +101,7 @@ function parseHttp(entry: OwnEntry): HttpEntry {
       HTTP_FIX,
     );
   const { path, rest, ...template } = splitRequestTemplate(entry.source);
+  checkQuerySecrets(path);
   const method = METHODS.find((one) => one === template.method);
   if (method === undefined)
     throw invalid(`an HTTP request starts with one of ${METHODS.join(', ')}, and a path`);

@@ -76,6 +76,22 @@ test('a warning needs a drift in most runs of a variant', () => {
   ]);
 });
 
+test('a variant does not win if one rare entry misses more often', () => {
+  const compare = (misses: number) =>
+    sampleComparison({
+      times: 0.5,
+      pairs: 9,
+      change: ({ variant }) => ({
+        emptyReadShare: 0.5,
+        entries: { report: { succeeded: 4, misses: variant === 1 ? misses : 1 } },
+      }),
+    });
+  expect(describeVerdict(compare(4))).toContain(
+    'disqualified: 100 % of its operations of report found no value',
+  );
+  expect(describeVerdict(compare(2))).not.toContain('disqualified');
+});
+
 test('a variant whose reads find no value does not win, and excused losses are a price', () => {
   const compare = (change: object) =>
     sampleComparison({

@@ -43,8 +43,12 @@ export interface MeasuredRun {
   /** Present for a simultaneous run: whether its throughput had settled when the warm-up ended. */
   readonly hasSettled?: boolean;
   readonly setup?: RunLoad | undefined;
-  /** Only a run with the load of a benchmark has these three fields. */
+  /** Only a run with the load of a benchmark has these four fields. */
   readonly emptyReadShare?: number | undefined;
+  /** For each entry of an own load, its successful operations and the misses among them. */
+  readonly entries?: Readonly<
+    Record<string, { readonly succeeded: number; readonly misses: number }>
+  >;
   readonly drift?: Drift | undefined;
   readonly limit?: ThroughputLimit | 'connections';
   /** Present if the knee is only a lower bound. */

@@ -149,6 +149,17 @@ test('a true winner is confirmed by one long run of each variant, apart from the
   ]);
 });
 
+test('a confirmation names another metric in which the long run of the winner is far worse', async () => {
+  const found = await compare([
+    { ...STEADY, ofLongRun: { values: { p99: 200e6, p50: 10e6 } } },
+    { ...QUICK, ofLongRun: { values: { p99: 40e6, p50: 30e6 } } },
+  ]);
+  expect(found.confirmation).toMatchObject({ type: 'agrees' });
+  expect(found.decision.at(-1)).toMatch(
+    /^In those runs, b was far worse in median latency \(10.* 30/,
+  );
+});
+
 test('long runs that disagree leave the comparison undecided, and the headline says why', async () => {
   const found = await compare([STEADY, STALLING]);
   expect(found.headline).toMatch(

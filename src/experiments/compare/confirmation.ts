@@ -1,7 +1,12 @@
 /** Checks a winner of short runs with one long run of each variant, which sees periodic work. */
 import { SECOND } from '../../lib/duration.ts';
 import { classifyComparison, formatMetricValue } from './answer.ts';
-import { type MeasuredRun, type MetricComparison, runsOfVariant } from './comparison-report.ts';
+import {
+  type MetricComparisonSet,
+  type MeasuredRun,
+  type MetricComparison,
+  runsOfVariant,
+} from './comparison-report.ts';
 import { findDisqualifyingReason } from './correctness.ts';
 import { metricFloor } from './metrics.ts';
 import type { VariantRunOptions } from './series.ts';
@@ -70,10 +75,7 @@ export function judgeLongRuns(
   const { metric, comparison } = primary;
   const leader = findLeader(primary) ?? 0;
   const [own, rival] = [runsOfVariant(runs, leader), runsOfVariant(runs, 1 - leader)];
-  const [value = NaN, rivalValue = NaN] = [own, rival].map(([run]) =>
-    Math.max(run?.values[metric.name] ?? NaN, metricFloor(metric)),
-  );
-  const lead = Math.log(value / rivalValue) * (metric.isLowerBetter ? -1 : 1);
+  const lead = measureLead(runs, metric, leader);
   const claimed = [comparison.low, comparison.high].map((bound) => Math.abs(Math.log(bound ?? 1)));
   const agrees =
     lead > Math.min(Math.log1p(precision), ...claimed) / 2 &&
@@ -96,4 +98,37 @@ export function describeLongRuns(
       return `${shown} with ${name}${flaw === undefined ? '' : ` (${flaw})`}`;
     })
     .join(', ');
+}
+
+/** One pair has no interval, so only a large difference counts. */
+const LONG_RUN_PRICE_RATIO_MIN = 2;
+
+/** Names the other metrics in which the winner's long run is far worse, as after a stall. */
+export function describeLongRunPrice(
+  confirmation: Confirmation,
+  { primary, others }: MetricComparisonSet,
+  names: readonly string[],
+): readonly string[] {
+  const winner = findLeader(primary) ?? 0;
+  const worse = others
+    .filter(
+      ({ metric }) =>
+        -measureLead(confirmation.runs, metric, winner) > Math.log(LONG_RUN_PRICE_RATIO_MIN),
+    )
+    .map((one) => `${one.metric.title} (${describeLongRuns(confirmation, one, names)})`);
+  return worse.length === 0
+    ? []
+    : [`In those runs, ${names[winner]} was far worse in ${worse.join(' and ')}.`];
+}
+
+/** Returns the logarithm of the factor by which a variant's long run is better; NaN without values. */
+function measureLead(
+  runs: readonly MeasuredRun[],
+  metric: MetricComparison['metric'],
+  variant: number,
+): number {
+  const [value = NaN, rivalValue = NaN] = [variant, 1 - variant].map((one) =>
+    Math.max(runsOfVariant(runs, one)[0]?.values[metric.name] ?? NaN, metricFloor(metric)),
+  );
+  return Math.log(value / rivalValue) * (metric.isLowerBetter ? -1 : 1);
 }

@@ -55,9 +55,14 @@ export function findDisqualifyingReason(
     return 'a run violated the consistency guarantee of the store';
   const rival = rivals.find((others) => failsMoreOften(runs, others));
   if (rival !== undefined) return `its operations ${describeHigherErrorRate(runs, rival)}`;
-  const empty = meanEmptyReadShare(runs);
-  if (rivals.some((others) => findsLessData(runs, others)))
-    return `${formatPercent(empty)} of its reads found no value`;
+  // A rare entry can take most of the time, so each one counts alone too.
+  const names = new Set(runs.flatMap(({ entries = {} }) => Object.keys(entries)));
+  for (const entry of [undefined, ...names]) {
+    const own = measureMisses(runs, entry);
+    const subject = entry === undefined ? 'its reads' : `its operations of ${entry}`;
+    if (rivals.some((others) => findsLessData(own, measureMisses(others, entry))))
+      return `${formatPercent(own.share)} of ${subject} found no value`;
+  }
   return [...DISQUALIFYING_REASON_BY_EXIT].find(([code]) =>
     runs.some(({ exit }) => exit === code),
   )?.[1];
@@ -66,14 +71,29 @@ export function findDisqualifyingReason(
 /** A variant that evicts or loses its data does less work, even if its promise allows that. */
 const EMPTY_READ_EXCESS_MAX = 0.02;
 
+interface MissRate {
+  /** NaN for an entry that never succeeded. */
+  readonly share: number;
+  readonly count: number;
+}
+
+/** @param entry - an entry of an own load; undefined for all reads */
+function measureMisses(runs: readonly MeasuredRun[], entry: string | undefined): MissRate {
+  if (entry === undefined)
+    return { share: meanEmptyReadShare(runs), count: sumOperations(runs)?.succeeded ?? 0 };
+  const sum = (field: 'succeeded' | 'misses'): number =>
+    runs.reduce((total, { entries }) => total + (entries?.[entry]?.[field] ?? 0), 0);
+  return { share: sum('misses') / sum('succeeded'), count: sum('succeeded') };
+}
+
 /** The misses of an own load are often frequent, so that their shares differ by chance in short runs. */
-function findsLessData(runs: readonly MeasuredRun[], rival: readonly MeasuredRun[]): boolean {
-  const [ownVariance = 0, rivalVariance = 0] = [runs, rival].map((each) => {
-    const [share, count] = [meanEmptyReadShare(each), sumOperations(each)?.succeeded ?? 0];
-    return count === 0 ? 0 : (share * (1 - share)) / count;
-  });
-  const excess = meanEmptyReadShare(runs) - meanEmptyReadShare(rival);
-  return excess > Math.max(EMPTY_READ_EXCESS_MAX, 4 * Math.sqrt(ownVariance + rivalVariance));
+function findsLessData(own: MissRate, rival: MissRate): boolean {
+  const pooled = (own.share * own.count + rival.share * rival.count) / (own.count + rival.count);
+  // A small sample may have no variance of its own.
+  const varianceOf = ({ share, count }: MissRate): number =>
+    count === 0 ? 0 : Math.max(share * (1 - share), pooled * (1 - pooled)) / count;
+  const variance = varianceOf(own) + varianceOf(rival);
+  return own.share - rival.share > Math.max(EMPTY_READ_EXCESS_MAX, 4 * Math.sqrt(variance));
 }
 
 export function meanEmptyReadShare(runs: readonly MeasuredRun[]): number {

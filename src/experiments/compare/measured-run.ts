@@ -85,10 +85,20 @@ export async function readMeasuredRun(
     kneeLimitedBy,
     ...(figures && {
       emptyReadShare: figures.emptyReadShare ?? findReadMissShare(figures),
+      ...(figures.misses !== undefined && { entries: countMisses(figures) }),
       limit: kneeLimitedBy === 'connections' ? kneeLimitedBy : findThroughputLimit(figures),
       drift: bench?.knees.length === 0 ? findDrift(figures) : undefined,
     }),
   };
+}
+
+function countMisses({ functions = {} }: LoadMeasurement): NonNullable<MeasuredRun['entries']> {
+  return Object.fromEntries(
+    Object.entries(functions).map(([name, { succeeded, misses = 0 }]) => [
+      name,
+      { succeeded, misses },
+    ]),
+  );
 }
 
 /** Gong cannot tell which entries of an own load read, so those with a miss count as its reads. */

@@ -34,6 +34,7 @@ import { KNEE_LIMIT_TEXTS } from '../../report/bench.ts';
 import {
   type Confirmation,
   CONFIRMATION_SECONDS,
+  describeLongRunPrice,
   describeLongRuns,
   findLeader,
 } from './confirmation.ts';
@@ -247,7 +248,10 @@ function describeCoveredTime(result: ComparisonResult): readonly string[] {
   const { names, runs, report, confirmation, unit } = result;
   if (confirmation?.type === 'agrees') {
     const figures = describeLongRuns(confirmation, report.primary, names);
-    return [`Confirmed by one run of ${CONFIRMATION_SECONDS} s each: ${figures}.`];
+    return [
+      `Confirmed by one run of ${CONFIRMATION_SECONDS} s each: ${figures}.`,
+      ...describeLongRunPrice(confirmation, report, names),
+    ];
   }
   const remedy = {
     disagrees: `--duration ${CONFIRMATION_SECONDS}s bases the estimate on long runs`,

@@ -31,6 +31,8 @@ class MysqlError extends Error {
 }
 
 export class MysqlQueryStream extends QueryStream {
+  /** The text of the current or last statement. */
+  lastText = '';
   #expected: 'result' | 'columns' | 'rows' = 'result';
   #sequence = 0;
   #fragments: Buffer[] = [];
@@ -45,6 +47,7 @@ export class MysqlQueryStream extends QueryStream {
 
   protected encode({ text, mode }: SqlStatement): Buffer {
     if (mode !== 'simple') throw new Error(`MySQL's protocol has no query mode ${mode}`);
+    this.lastText = text;
     const length = 1 + Buffer.byteLength(text);
     const packet = Buffer.allocUnsafe(HEADER_BYTES + length);
     packet[HEADER_BYTES] = COM_QUERY;

@@ -7,6 +7,7 @@ import {
   type LoginFunction,
   KV_TABLE_NAME,
   levelToSql,
+  type QueryFunction,
   type QueryResult,
   type SqlDriverAndDialect,
 } from '../sql/wire.ts';
@@ -105,8 +106,19 @@ function createLoginFunction(connect: typeof createConnection): LoginFunction {
         return sender.send({ text, mode: 'simple', wantsResults: true }).then(toQueryResult);
       },
       logOut: () => void connection.end().catch(() => {}),
+      cancel: (inOtherSession) =>
+        inOtherSession((query) => killStatement(query, core.threadId, sender.lastText)),
     };
   };
+}
+
+/** SAFETY: behind a load balancer, the ID may name a session of another server, so the text must match too. */
+async function killStatement(query: QueryFunction, id: number, text: string): Promise<void> {
+  const { rows } = await query(
+    `SELECT 1 FROM information_schema.PROCESSLIST WHERE ID = ${id} AND LOCATE(CAST(LEFT(INFO, 100) AS BINARY), ?) > 0`,
+    [text],
+  );
+  if (rows.length > 0) await query(`KILL QUERY ${id}`);
 }
 
 /** A hexadecimal literal is safe in every sql_mode. */

@@ -13,6 +13,7 @@ import {
   type SqlDriverAndDialect,
   type SqlIsolationLevel,
 } from '../sql/wire.ts';
+import { requestCancellation } from './cancel.ts';
 import { logIn, LoginRefusal } from './login.ts';
 import { PostgresQueryStream } from './query-stream.ts';
 import { runPostgresScript } from './script.ts';
@@ -122,6 +123,7 @@ function createLoginFunction(Driver: typeof Client): LoginFunction {
         return sender.send({ text, mode, parameters, wantsResults: true }).then(toQueryResult);
       },
       logOut: () => void client.end().catch(() => {}),
+      cancel: (_, deadlineNs) => requestCancellation(client, login, deadlineNs),
     };
   };
 }

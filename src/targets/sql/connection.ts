@@ -1,6 +1,6 @@
 import { Socket } from 'node:net';
 import type { StatementSender } from '../../contracts/sql-session.ts';
-import { MILLISECOND } from '../../lib/duration.ts';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { errorMessage } from '../../lib/text.ts';
 import type { LoginThrottle } from './login-throttle.ts';
 import type {
@@ -19,6 +19,8 @@ export interface ConnectionOptions extends SessionSetup {
   readonly throttle?: LoginThrottle;
 }
 
+const CANCEL_TIMEOUT_NS = 2 * SECOND;
+
 type SessionWork<T> = (query: QueryFunction, sender: StatementSender) => Promise<T>;
 
 /** A lazily opened connection to one server. It never retries a statement. */
@@ -26,6 +28,8 @@ export class Connection implements Disposable {
   readonly #options: ConnectionOptions;
   #socket: Socket | undefined;
   #session: LoggedInSession | undefined;
+  /** Unlike the session, it outlasts the socket. */
+  #cancel: LoggedInSession['cancel'] | undefined;
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
@@ -40,6 +44,17 @@ export class Connection implements Disposable {
     if (session === undefined || this.#socket?.writable !== true)
       return this.#logInAndRun(deadlineNs, work);
     return this.#run(session, deadlineNs / MILLISECOND, work);
+  }
+
+  /** Closes the socket, and tries to stop the last session's statement on the server. Never rejects. */
+  async abandonStatement(): Promise<void> {
+    const cancel = this.#cancel;
+    this.#cancel = undefined;
+    this.destroySocket();
+    using other = new Connection(this.#options);
+    await cancel?.((work) => other.runInSession(CANCEL_TIMEOUT_NS, work), CANCEL_TIMEOUT_NS).catch(
+      () => {},
+    );
   }
 
   /** Closes the socket without logging out. */
@@ -87,6 +102,7 @@ export class Connection implements Disposable {
     const timer = setTimeout(() => late.reject(new Error('timeout')), deadlineNs / MILLISECOND);
     try {
       this.destroySocket();
+      this.#cancel = undefined;
       const open = (): Promise<LoggedInSession> => this.#openSession(logIn);
       this.#session = await (this.#options.throttle?.logIn(open, late.promise) ??
         Promise.race([open(), late.promise]));
@@ -96,6 +112,7 @@ export class Connection implements Disposable {
     } finally {
       clearTimeout(timer);
     }
+    this.#cancel = this.#session.cancel;
     return this.#run(this.#session, Math.max(1, endMs - performance.now()), work);
   }
 

@@ -115,8 +115,8 @@ function testUserSessions(fixture: ClusterFixture, isPostgres: boolean): void {
 
   test("a user's session has the server's isolation level, unless the user chose one", async () => {
     const sql = isPostgres ? 'SHOW transaction_isolation' : 'SELECT @@tx_isolation';
-    using plain = open();
-    using chosen = open({
+    await using plain = open();
+    await using chosen = open({
       [`${fixture.target.name}.isolation`]: isPostgres ? 'repeatable-read' : 'read-committed',
     });
     expect([...(await send(plain, sql)).rows, ...(await send(chosen, sql)).rows].flat()).toEqual(
@@ -125,7 +125,7 @@ function testUserSessions(fixture: ClusterFixture, isPostgres: boolean): void {
   });
 
   test("a user's failed transaction is rolled back, and its session continues", async () => {
-    using session = open();
+    await using session = open();
     await send(session, 'CREATE TEMPORARY TABLE once (n int PRIMARY KEY)');
     const insert = 'INSERT INTO once VALUES (1)';
     expect((await send(session, 'BEGIN', insert, insert)).failure).toMatchObject({
@@ -139,7 +139,7 @@ function testUserSessions(fixture: ClusterFixture, isPostgres: boolean): void {
   });
 
   test("a user's session logs in again after a timeout", async () => {
-    using session = open();
+    await using session = open();
     await send(session, 'SELECT 1');
     const text = isPostgres ? 'SELECT pg_sleep(20)' : 'SELECT SLEEP(20)';
     const late = await session.run(MILLISECOND, async (sender) => {
@@ -149,8 +149,25 @@ function testUserSessions(fixture: ClusterFixture, isPostgres: boolean): void {
     expect((await send(session, 'SELECT 2')).rows).toEqual([['2']]);
   });
 
+  test("a user's statement does not outlast its session on the server", async () => {
+    await using observer = open();
+    const [slow, list] = isPostgres
+      ? ['SELECT pg_sleep(600)', "SELECT 1 FROM pg_stat_activity WHERE state = 'active' AND query"]
+      : [
+          'SELECT BENCHMARK(1e12, MD5(1))',
+          'SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO',
+        ];
+    const countRunning = async () => (await send(observer, `${list} = '${slow}'`)).rows.length;
+    const session = open();
+    const running = send(session, slow);
+    await expect.poll(countRunning, { timeout: 60_000 }).toBe(1);
+    await session[Symbol.asyncDispose]();
+    expect((await running).failure).toBeDefined();
+    await expect.poll(countRunning, { timeout: 60_000 }).toBe(0);
+  });
+
   test('a value of a megabyte arrives intact', async () => {
-    using session = open();
+    await using session = open();
     const value = 'ö-'.repeat(350_000);
     expect((await send(session, `SELECT '${value}' AS v`)).rows.join() === value).toBe(true);
   });
@@ -158,7 +175,7 @@ function testUserSessions(fixture: ClusterFixture, isPostgres: boolean): void {
   if (!isPostgres) return;
 
   test('only the mode prepared keeps a statement, also if its first run fails', async () => {
-    using session = open();
+    await using session = open();
     const divide = (mode: QueryMode, by: string | null) =>
       send(session, { text: 'SELECT 6 / $1::int', mode, parameters: [by] });
     const count = async () => send(session, 'SELECT count(*) FROM pg_prepared_statements');
@@ -173,7 +190,7 @@ function testUserSessions(fixture: ClusterFixture, isPostgres: boolean): void {
   });
 
   test.each(['simple', 'extended'] as const)('COPY FROM STDIN fails in mode %s', async (mode) => {
-    using session = open();
+    await using session = open();
     await send(session, 'CREATE TEMPORARY TABLE copied (n int)');
     expect((await send(session, { text: 'COPY copied FROM STDIN', mode })).failure?.code).toBe(
       '57014',

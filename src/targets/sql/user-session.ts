@@ -17,17 +17,33 @@ export function openUserSession(options: ConnectionOptions): SqlSession {
     if (sender.isInTransaction) await sender.send(ROLLBACK).catch(() => Promise.reject(error));
     return failure;
   };
+  let isRunning = false;
+  let cancelled: Promise<unknown> = Promise.resolve();
+  /** SAFETY: the statement would keep its locks on the user's data, and could commit much later. */
+  const abandon = (): void =>
+    void (cancelled = Promise.all([cancelled, connection.abandonStatement()]).then(ignore));
+  const finish = (failure: SqlFailure | undefined): SqlFailure | undefined => {
+    isRunning = false;
+    return failure;
+  };
+  const fail = (error: unknown): SqlFailure | undefined => {
+    abandon();
+    return finish(describe(error));
+  };
   return {
-    run: (deadlineNs, work) =>
-      connection
+    run(deadlineNs, work) {
+      isRunning = true;
+      return connection
         .runInSession(deadlineNs, (_, sender) =>
           work(sender).then(ignore, (error: unknown) => recover(sender, error)),
         )
-        .catch((error: unknown) => {
-          connection.destroySocket();
-          return describe(error);
-        }),
-    [Symbol.dispose]: () => connection[Symbol.dispose](),
+        .then(finish, fail);
+    },
+    async [Symbol.asyncDispose]() {
+      if (isRunning) abandon();
+      connection[Symbol.dispose]();
+      await cancelled;
+    },
   };
 }
 

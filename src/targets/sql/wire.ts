@@ -60,6 +60,15 @@ export interface LoggedInSession {
   readonly query: QueryFunction;
   readonly sender: StatementSender;
   readonly logOut: () => void;
+  /**
+   * Asks the server to stop the session's statement, which a closed connection leaves running.
+   *
+   * @param inOtherSession - runs `work` on a new connection with the same login
+   */
+  readonly cancel: (
+    inOtherSession: (work: (query: QueryFunction) => Promise<void>) => Promise<void>,
+    deadlineNs: number,
+  ) => Promise<void>;
 }
 
 /** Sends one statement without retrying. Rejects with the driver's error. */

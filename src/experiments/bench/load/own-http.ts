@@ -5,7 +5,7 @@ import { defined } from '../../../lib/assert.ts';
 import { trimTrailingSlashes } from '../../../lib/endpoint.ts';
 import { makeRandom } from '../../../lib/prng.ts';
 import { Connection } from '../../../targets/http/connection.ts';
-import { type HeaderSpec, resolveHeaders } from './headers.ts';
+import { type HeaderSpec, resolveHeaders, resolveQuerySecrets } from './headers.ts';
 import type { HttpLoadOptions } from './http-load.ts';
 import {
   createEntrySampler,
@@ -17,6 +17,8 @@ import {
   SUCCESS,
 } from './own-load.ts';
 import { PlaceholderSource, type Template } from './placeholders.ts';
+
+const WRITE_METHODS: ReadonlySet<HttpRequest['method']> = new Set(['POST', 'PUT', 'PATCH']);
 
 export interface HttpEntry extends OwnEntry {
   readonly method: HttpRequest['method'];
@@ -40,8 +42,10 @@ function createRequestBuilder(
   const source = new PlaceholderSource(context);
   const given = resolveHeaders(load.headers);
   const headersOf = new Map(load.entries.map((entry) => [entry, addBodyHeaders(entry, given)]));
+  const pathOf = new Map(load.entries.map((entry) => [entry, entry.path.map(resolveQuerySecrets)]));
   return (entry, basePath) => {
-    const [{ method, path, body }, key] = [entry, source.drawKey()];
+    const [{ method, body }, key] = [entry, source.drawKey()];
+    const path = pathOf.get(entry) ?? entry.path;
     const headers = headersOf.get(entry) ?? given;
     const request = { method, path: basePath + source.fill(path, key), headers };
     return body === undefined ? request : { ...request, body: source.fill(body, key) };
@@ -54,7 +58,7 @@ function addBodyHeaders(
 ): Readonly<Record<string, string>> {
   // Some servers refuse these methods without a length.
   if (body === undefined)
-    return ['POST', 'PUT', 'PATCH'].includes(method) ? { ...given, 'Content-Length': '0' } : given;
+    return WRITE_METHODS.has(method) ? { ...given, 'Content-Length': '0' } : given;
   const hasType = Object.keys(given).some((name) => name.toLowerCase() === 'content-type');
   return hasType ? given : { ...given, 'Content-Type': contentType };
 }
@@ -92,9 +96,10 @@ function findBasePath(url: string): string {
 
 /** SAFETY: an error never quotes the response, which may repeat a secret of the request. */
 function classifyResponse(entry: HttpEntry, status: number, text: string): Completion {
-  const { path, body = [], field } = entry;
+  const { method, path, body = [], field } = entry;
   // Without a key, nothing can be absent but the route, and a mistyped path must not pass.
-  if (status === 404 && (path.includes('{key}') || body.includes('{key}'))) return MISS;
+  const canMiss = (path.includes('{key}') || body.includes('{key}')) && !WRITE_METHODS.has(method);
+  if (status === 404 && canMiss) return MISS;
   if (status < 200 || status > 299) return { type: 'fail', error: `HTTP ${status}` };
   if (field === undefined) return SUCCESS;
   try {

@@ -28,7 +28,7 @@ function startClient(texts: readonly string[], { result, worker = '', ...setting
         () => undefined,
         (error: unknown) => ({ code: undefined, error: errorMessage(error) }),
       ),
-    [Symbol.dispose]() {},
+    async [Symbol.asyncDispose]() {},
   };
   const entries = texts.map((text) => ({ name: 'a', weight: 1, source: '', file: 'a.sql', text }));
   const client = prepareScriptClients(

@@ -106,7 +106,7 @@ export function prepareScriptClients(
       },
       async [Symbol.asyncDispose]() {
         endSleep();
-        session[Symbol.dispose]();
+        await session[Symbol.asyncDispose]();
       },
     };
   };

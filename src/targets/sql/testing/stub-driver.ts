@@ -6,6 +6,7 @@ export function stubSession(query: QueryFunction): LoggedInSession {
     query,
     sender: { send: async ({ text }) => [await query(text)], isInTransaction: false },
     logOut() {},
+    async cancel() {},
   };
 }
 
