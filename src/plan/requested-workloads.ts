@@ -58,7 +58,7 @@ export async function loadRequestedWorkloads(
       code: 'GONG-E981',
       what: `--workload ${flags.workload} names a pgbench script`,
       why: 'a script describes the load of a measurement, and has no model for a check',
-      fix: 'pass it to gong bench, gong compare or gong sweep; a script in a variant also needs --connections',
+      fix: 'pass it to gong bench, gong compare or gong sweep',
     });
   }
   const names = listWorkloadNames(flags);

@@ -4,6 +4,7 @@ import { afterAll, expect, test } from 'vitest';
 import { createTempDirectory } from '../../dev/acceptance/gong.ts';
 import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
 import { loadRequestedWorkloads } from '../../plan/requested-workloads.ts';
+import { pickLoadFlags } from '../compare/bench-load.ts';
 import { type BenchFlags, readBenchConfig } from './config.ts';
 
 const directory = await createTempDirectory();
@@ -83,4 +84,10 @@ test('a command that checks a workload refers a script to gong bench', async () 
   await expect(
     loadRequestedWorkloads({ ...DEFAULT_RUN_FLAGS, workload: 'read.sql@9,order.sql' }),
   ).rejects.toMatchObject({ code: 'GONG-E981', fix: expect.stringContaining('gong bench') });
+});
+
+test('a script in a variant selects the load of a benchmark', () => {
+  for (const variant of ['a: --workload a.sql', 'a: --workload=a.sql@2,b.sql'])
+    expect(pickLoadFlags({ variant: [variant] })).toEqual({});
+  expect(pickLoadFlags({ variant: ['a: --workload kv --set my.schema=a.sql'] })).toBeUndefined();
 });

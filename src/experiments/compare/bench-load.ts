@@ -13,7 +13,9 @@ import { type BenchConfig, type BenchFlags, readBenchConfig } from '../bench/con
 import { LOAD_FLAG_NAMES, type LoadFlags } from '../bench/load-flags.ts';
 import { selectsOwnLoad } from '../bench/own-load-flags.ts';
 import { readYcsbProperties } from '../../plan/flags/ycsb-properties.ts';
+import { namesScripts } from '../../plan/flags/script-names.ts';
 import { recordFootprint } from '../guards/footprint.ts';
+import { parseVariant } from './variants.ts';
 
 export interface BenchTemplate {
   readonly flags: BenchFlags;
@@ -34,10 +36,15 @@ const REPLACEMENTS: Partial<Record<OptionName, string>> = {
 
 /** Returns the flags of the load; undefined if the command line selects the load of `gong run`. */
 export function pickLoadFlags(
-  flags: LoadFlags & { readonly workload?: string },
+  flags: LoadFlags & { readonly workload?: string; readonly variant?: readonly string[] },
 ): LoadFlags | undefined {
   const names = LOAD_FLAG_NAMES.filter((name) => flags[name] !== undefined);
-  const isSelected = names.length > 0 || selectsOwnLoad(flags);
+  const words = (flags.variant ?? []).flatMap((text) => parseVariant(text)?.words ?? []);
+  const hasScript = words.some(
+    (word, i) =>
+      (words[i - 1] === '--workload' || word.startsWith('--workload=')) && namesScripts(word),
+  );
+  const isSelected = names.length > 0 || selectsOwnLoad(flags) || hasScript;
   if (!isSelected && readYcsbProperties(flags.workload) === undefined) return undefined;
   return Object.fromEntries(names.map((name) => [name, flags[name]]));
 }
