@@ -60,7 +60,9 @@ export const library: Scenario = {
       for (const name of ['booking', 'cache'])
         await cp(path.join(EXAMPLES_DIR, name), path.join(home, name), { recursive: true });
       const shell: Shell = async (example, command) => {
-        const script = `PATH='${bin}':$PATH NO_COLOR=1; export NO_COLOR; ${command} 2>&1; echo $?`;
+        // Node.js writes to a socket asynchronously, so the summary could split a long line of JSON.
+        const logged = `log=$(mktemp); ${command} >"$log" 2>&1; code=$?; cat "$log"; rm "$log"`;
+        const script = `PATH='${bin}':$PATH NO_COLOR=1; export NO_COLOR; ${logged}; echo $code`;
         const { stdout } = await runShellScript(script, path.join(home, example), id);
         const lines = stdout.trimEnd().split('\n');
         return { exit: Number(lines.pop()), output: lines.join('\n') };
