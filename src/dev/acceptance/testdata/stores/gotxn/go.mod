@@ -1,0 +1,3 @@
+module gotxn
+
+go 1.19
