@@ -14,6 +14,8 @@ export const GO_SHARD_DIR: string = path.join(STORES_DIR, 'goshard');
 export const GO_SHARD_TARGET: string = path.join(GO_SHARD_DIR, 'target.ts');
 export const GO_QUORUM_DIR: string = path.join(STORES_DIR, 'goquorum');
 export const GO_QUORUM_TARGET: string = path.join(GO_QUORUM_DIR, 'target.ts');
+export const GO_TXN_DIR: string = path.join(STORES_DIR, 'gotxn');
+export const GO_TXN_TARGET: string = path.join(GO_TXN_DIR, 'target.ts');
 /** The options with which `setpriv` runs a command without privileges. */
 export const AS_NOBODY: readonly string[] = ['--reuid=65534', '--regid=65534', '--clear-groups'];
 /** The Go stores are modules without dependencies, so they need no network and no C compiler. */
@@ -84,6 +86,15 @@ export function buildGoShardStore(directory: string, id: string): Promise<string
  */
 export function buildGoQuorumStore(directory: string, id: string): Promise<string> {
   return buildGoStore(GO_QUORUM_DIR, directory, id);
+}
+
+/**
+ * Builds the transactional Go store in a directory.
+ *
+ * @returns the path of the program, which `GO_TXN_TARGET` expects in `GOTXN_PROGRAM`
+ */
+export function buildGoTxnStore(directory: string, id: string): Promise<string> {
+  return buildGoStore(GO_TXN_DIR, directory, id);
 }
 
 /**

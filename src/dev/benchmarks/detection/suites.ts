@@ -4,15 +4,18 @@ import {
   buildGoQuorumStore,
   buildGoRaftStore,
   buildGoShardStore,
+  buildGoTxnStore,
   GO_QUORUM_TARGET,
   GO_RAFT_DIR,
   GO_RAFT_TARGET,
   GO_SHARD_TARGET,
+  GO_TXN_TARGET,
 } from '../../acceptance/own-stores.ts';
 import goQuorumBugs from '../../acceptance/testdata/stores/goquorum/bugs.json' with { type: 'json' };
 import goQuorumLateBugs from '../../acceptance/testdata/stores/goquorum/late-bugs.json' with { type: 'json' };
 import goRaftBugs from '../../acceptance/testdata/stores/goraft/bugs.json' with { type: 'json' };
 import goShardBugs from '../../acceptance/testdata/stores/goshard/bugs.json' with { type: 'json' };
+import goTxnBugs from '../../acceptance/testdata/stores/gotxn/names.json' with { type: 'json' };
 
 /** A set of bugs, each of which gets one hunt for each seed. */
 export interface DetectionSuite {
@@ -74,6 +77,19 @@ function defineGoQuorumSuite(
   };
 }
 
+function defineGoTxnSuite(name: string, bugs: readonly string[], foundMin: number): DetectionSuite {
+  return {
+    name,
+    bugs,
+    budget: '90s',
+    seeds: 2,
+    foundMin,
+    build: async (directory, id) => ({ GOTXN_PROGRAM: await buildGoTxnStore(directory, id) }),
+    logsBugs: true,
+    plant: (bug) => ['--target', GO_TXN_TARGET, '--set', `bug=${bug}`],
+  };
+}
+
 export const DETECTION_SUITES: readonly DetectionSuite[] = [
   defineGoQuorumSuite('go-quorum', goQuorumBugs, 5),
   // Like those of `go-shard-late`, these bugs must not be used to tune the hunt.
@@ -81,6 +97,9 @@ export const DETECTION_SUITES: readonly DetectionSuite[] = [
   defineGoShardSuite('go-shard', false, 6),
   // These bugs test the hunt on unseen faults, so they must not be used to tune it.
   defineGoShardSuite('go-shard-late', true, 4),
+  defineGoTxnSuite('go-txn', goTxnBugs.early, 0),
+  // These bugs must not be used to tune the hunt either.
+  defineGoTxnSuite('go-txn-late', goTxnBugs.late, 0),
   { ...defineGoRaftSuite('go-protocol', ['protocol', 'snapshot']), foundMin: 7 },
   // Two of these bugs cannot lose data on ext4.
   {
