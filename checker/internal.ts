@@ -36,7 +36,7 @@ export {
 } from './format/functions.ts';
 export { looksLikeAbsence, isNotFoundMessage } from './format/outputs/absence.ts';
 export { ResultUntagger } from './format/outputs/tagged.ts';
-export { isReadStep, isTxnStepList } from './steps.ts';
+export { isRangeReadStep, isReadStep, isTxnStepList, RANGE_MARK } from './steps.ts';
 export { DenseIdMap } from './engines/numbering.ts';
 export { NULL_VALUE_ID } from './history/values.ts';
 export { strictMultiRegister } from './models/multi-register.ts';

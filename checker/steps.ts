@@ -1,10 +1,14 @@
 import type { Json } from './history/history.ts';
 import { canonicalJson, isArray } from './history/json.ts';
 
+/** The fourth element of a read that is part of a range read: `["r", key, result, "range"]`. */
+export const RANGE_MARK = 'range';
+
 /** One micro-operation in Elle's notation: `["r", key, result]` or `["append", key, value]`. */
 export type RecordedTxnStep =
   | readonly [verb: string, key: Json]
-  | readonly [verb: string, key: Json, value: Json];
+  | readonly [verb: string, key: Json, value: Json]
+  | readonly [verb: string, key: Json, value: Json, mark: typeof RANGE_MARK];
 
 export const READ_STEP_NAMES: readonly Json[] = ['r', 'read'];
 export const WRITE_STEP_NAMES: readonly Json[] = ['w', 'write', 'append'];
@@ -19,9 +23,13 @@ function isTxnStep(step: Json): boolean {
   return (
     isArray(step) &&
     step.length >= 2 &&
-    step.length <= 3 &&
+    (step.length <= 3 || isRangeReadStep(step)) &&
     TXN_STEP_NAMES.includes(step[0] ?? null)
   );
+}
+
+export function isRangeReadStep(step: readonly Json[]): boolean {
+  return step.length === 4 && step[3] === RANGE_MARK && READ_STEP_NAMES.includes(step[0] ?? null);
 }
 
 export function isReadStep([verb]: RecordedTxnStep): boolean {
@@ -47,10 +55,11 @@ export function resolveRequestedSteps(invoked: Json, completed: Json, isCommitte
   const omitted = listWritesMissingFrom(completed, before).filter(
     ([, key, value = null]) => value !== null && !changedKeys.has(canonicalJson(key)),
   );
-  return [...omitted, ...completed].map(([verb, key, value = null]) => [
+  return [...omitted, ...completed].map(([verb, key, value = null, ...mark]) => [
     verb,
     key,
     READ_STEP_NAMES.includes(verb) ? null : value,
+    ...mark,
   ]);
 }
 

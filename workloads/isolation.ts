@@ -1,5 +1,12 @@
 import type { Json } from '../checker/index.ts';
+import { RANGE_MARK } from '../checker/internal.ts';
 import type { Invocation } from '../src/contracts/client.ts';
+import {
+  RANGE_KEYS_MAX,
+  STEP_SHARE_SETTINGS,
+  WAIT_MS_SETTING,
+  type WaitingTransaction,
+} from '../src/contracts/transaction-steps.ts';
 import type {
   ReadOrWriteEffect,
   Generator,
@@ -46,7 +53,19 @@ const TXN_LENGTH_SETTING: WorkloadSetting = {
   isWhole: true,
 };
 
+export const OPTIONAL_STEP_SETTINGS: readonly WorkloadSetting[] = [
+  ...Object.values(STEP_SHARE_SETTINGS),
+  WAIT_MS_SETTING,
+];
+
 const PAIR_DRAWS_MAX = 64;
+/** The longest wait is this many times the shortest one. */
+const WAIT_SPREAD = 100;
+/**
+ * With ranges, the keys of the first epoch count from here. All keys of an epoch then have the same
+ * number of digits, and every collation sorts them like their numbers.
+ */
+const FIRST_RANGE_KEY_INDEX = 10_000_000;
 
 /** One read or write in a transaction. A slot refers to one of the active keys. */
 export interface KeyAccess {
@@ -84,11 +103,11 @@ function makeIsolationWorkload({ draw, settings, ...named }: IsolationWorkloadSp
     needsListedModel: true,
     functions: ['txn'],
     mutations: ['txn'],
-    settings: [...settings, WRITES_PER_KEY_SETTING],
+    settings: [...settings, WRITES_PER_KEY_SETTING, ...OPTIONAL_STEP_SETTINGS],
     effects: (_, { value }) => microOpsOf(value).map(effectOfMicroOp),
     finalReadsFor: (key) => [readAllKeysTxn([key])],
     generator(options, random): Generator {
-      const keys = new RotatingKeyTxnBuilder(writeKind, options);
+      const keys = new RotatingKeyTxnBuilder(writeKind, options, random);
       let previous: readonly KeyAccess[] = [];
       return {
         next({ pair }) {
@@ -146,6 +165,8 @@ function readAllKeysTxn(keys: readonly string[]): Invocation {
 }
 
 interface ActiveKey {
+  /** The position among the keys of its epoch. */
+  readonly index: number;
   readonly name: string;
   writes: number;
   accesses: number;
@@ -155,25 +176,58 @@ interface ActiveKey {
 class RotatingKeyTxnBuilder implements KeyEpochs {
   readonly #writeKind: string;
   readonly #options: WorkloadOptions;
+  readonly #random: SeededRandomGenerator;
   readonly #bySlot = new Map<number, ActiveKey>();
   /** The number of keys of each epoch that has ended, and of the current one. */
   readonly #endedCounts: number[] = [];
   #count = 0;
 
-  constructor(writeKind: string, options: WorkloadOptions) {
+  constructor(writeKind: string, options: WorkloadOptions, random: SeededRandomGenerator) {
     this.#writeKind = writeKind;
+    this.#random = random;
     this.#options = options;
   }
 
-  buildTransaction(accesses: readonly KeyAccess[]): Invocation {
+  buildTransaction(accesses: readonly KeyAccess[]): WaitingTransaction {
     // Replace keys first, so that a slot refers to one key throughout a transaction.
     for (const { slot } of accesses) this.#replaceExhaustedKey(slot);
-    const value = accesses.map(({ type, slot }): MicroOp => {
+    const steps = accesses.map(({ type, slot }): readonly Json[] => {
       const key = defined(this.#bySlot.get(slot), 'the slot has no active key');
       key.accesses++;
-      return type === 'read' ? ['r', key.name, null] : [this.#writeKind, key.name, ++key.writes];
+      if (type === 'write') return [[this.#writeKind, key.name, ++key.writes]];
+      return this.#drawsStep('range') ? this.#drawRangeAround(key) : [['r', key.name, null]];
     });
-    return { f: 'txn', value };
+    const transaction = { f: 'txn', value: steps.flat() };
+    if (!this.#drawsStep('wait')) return transaction;
+    // A step after the wait shows whether the store has kept the snapshot and the locks.
+    const before = this.#random.integer(1, Math.max(1, steps.length - this.#random.integer(0, 1)));
+    const ms = settingValue(this.#options, WAIT_MS_SETTING) / WAIT_SPREAD ** this.#random.float();
+    const afterSteps = steps.slice(0, before).flat().length;
+    return { ...transaction, wait: { afterSteps, ms: Math.ceil(ms) } };
+  }
+
+  /** Draws no number for a step that is off, so that a seed keeps its transactions. */
+  #drawsStep(step: keyof typeof STEP_SHARE_SETTINGS): boolean {
+    const share = settingValue(this.#options, STEP_SHARE_SETTINGS[step]);
+    return share > 0 && this.#random.float() < share;
+  }
+
+  /** The range may also cover retired keys, and keys that other transactions are about to insert. */
+  #drawRangeAround({ index }: ActiveKey): readonly Json[] {
+    const length = this.#random.integer(2, RANGE_KEYS_MAX);
+    const first = Math.max(0, index - this.#random.integer(0, length - 1));
+    const epoch = this.#endedCounts.length;
+    return Array.from({ length }, (_, i) => [
+      'r',
+      this.#nameKey(epoch, first + i),
+      null,
+      RANGE_MARK,
+    ]);
+  }
+
+  #nameKey(epoch: number, index: number): string {
+    const isPadded = epoch === 0 && settingValue(this.#options, STEP_SHARE_SETTINGS.range) > 0;
+    return epochKeyName(epoch, isPadded ? FIRST_RANGE_KEY_INDEX + index : index);
   }
 
   endEpoch(): void {
@@ -185,7 +239,7 @@ class RotatingKeyTxnBuilder implements KeyEpochs {
   /** Reads every key of an epoch, the newest first. The default is the current epoch. */
   listReads(epoch = this.#endedCounts.length): readonly Invocation[] {
     const count = this.#endedCounts[epoch] ?? this.#count;
-    const names = Array.from({ length: count }, (_, i) => epochKeyName(epoch, count - 1 - i));
+    const names = Array.from({ length: count }, (_, i) => this.#nameKey(epoch, count - 1 - i));
     const size = settingValue(this.#options, FINAL_LENGTH_SETTING);
     return Array.from({ length: Math.ceil(names.length / size) }, (_, i) =>
       readAllKeysTxn(names.slice(i * size, (i + 1) * size)),
@@ -196,8 +250,9 @@ class RotatingKeyTxnBuilder implements KeyEpochs {
     const { writes = Infinity, accesses = Infinity } = this.#bySlot.get(slot) ?? {};
     const writesMax = settingValue(this.#options, WRITES_PER_KEY_SETTING);
     if (writes < writesMax && accesses < this.#options.keyOps) return;
-    const name = epochKeyName(this.#endedCounts.length, this.#count++);
-    this.#bySlot.set(slot, { name, writes: 0, accesses: 0 });
+    const index = this.#count++;
+    const name = this.#nameKey(this.#endedCounts.length, index);
+    this.#bySlot.set(slot, { index, name, writes: 0, accesses: 0 });
   }
 }
 

@@ -4,7 +4,12 @@ import type { OperationSource, Workload, WorkloadOptions } from '../src/contract
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { invokeInstruction, SOURCE_DONE_INSTRUCTION } from './generator/base.ts';
 import { broadcast, growOnlySet, makeCounterWorkloads } from './eventual.ts';
-import { FINAL_LENGTH_SETTING, listAppend, rwTransactions } from './isolation.ts';
+import {
+  FINAL_LENGTH_SETTING,
+  listAppend,
+  OPTIONAL_STEP_SETTINGS,
+  rwTransactions,
+} from './isolation.ts';
 import { kafka } from './kafka.ts';
 import { KEY_COUNT_SETTING, makeIndependentKeyGenerator } from './keys.ts';
 import {
@@ -77,9 +82,12 @@ function createRegisterSource(
 }
 
 function adaptTransactions(workload: Workload, name: string): Workload {
-  const settings = (workload.settings ?? []).map((one) =>
-    one.name === 'keyWrites' ? { ...one, fallback: WRITES_PER_TRANSACTION_KEY } : one,
-  );
+  // The protocol of Maelstrom nodes has no optional steps.
+  const settings = (workload.settings ?? [])
+    .filter((one) => !OPTIONAL_STEP_SETTINGS.includes(one))
+    .map((one) =>
+      one.name === 'keyWrites' ? { ...one, fallback: WRITES_PER_TRANSACTION_KEY } : one,
+    );
   return {
     ...workload,
     name,

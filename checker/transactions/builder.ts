@@ -11,6 +11,7 @@ import {
 } from './history.ts';
 import {
   MICRO_OP_APPEND_INDEX,
+  MICRO_OP_RANGE_INDEX,
   isRead,
   SCALAR_LENGTH_MARKER,
   type MicroOpBuffer,
@@ -46,6 +47,8 @@ export class TransactionHistoryBuilder {
     key: new GrowableInt32Array(),
   };
   readonly #appended: number[] = [];
+  /** The rows of the operations that are part of a range read. */
+  readonly #rangeRows = new GrowableInt32Array();
   readonly #versions = new VersionStore();
   readonly #registerVersions = new RegisterVersionStore();
   /** Maps the value id of each key to its key number. */
@@ -92,6 +95,7 @@ export class TransactionHistoryBuilder {
       const verb = numbers[i] as number;
       const value = numbers[i + 2] as number;
       const number = this.#internKey(numbers[i + 1] as number);
+      if (verb === MICRO_OP_RANGE_INDEX) this.#rangeRows.push(key.length);
       key.push(number);
       if (!isRead(verb)) {
         const error = this.#addWrite(verb, value);
@@ -129,6 +133,7 @@ export class TransactionHistoryBuilder {
       version: columns.version.view(),
       detail: columns.detail.view(),
       key: columns.key.view(),
+      ...(this.#rangeRows.length > 0 && { inRange: this.#flagRangeRows() }),
       appended: this.#appended,
       ...(this.hasRegisters === true
         ? this.#registerVersions.finish()
@@ -141,6 +146,12 @@ export class TransactionHistoryBuilder {
       keyAt,
       hasElleWrites: this.#hasElleWrites,
     };
+  }
+
+  #flagRangeRows(): Uint8Array {
+    const flags = new Uint8Array(this.#columns.key.length);
+    for (const row of this.#rangeRows.view()) flags[row] = 1;
+    return flags;
   }
 
   #addWrite(verb: number, value: number): string | undefined {

@@ -1,12 +1,19 @@
-import type { Anomaly } from './anomaly.ts';
+import { type Anomaly, violatesLevel } from './anomaly.ts';
 import { IsolationBudget, type TransactionOptions } from './budget.ts';
 import type { CheckContext } from './context.ts';
 import { decideLevels } from './decide-levels.ts';
 import { reportReadsBeforeRetries } from './early-reads.ts';
 import { IsolationFindings, type UnknownReason } from './findings.ts';
 import type { TransactionHistory } from './history.ts';
-import { type ByLevel, impliesLevel, type Level, needsRealTime, reportedLevels } from './levels.ts';
+import {
+  type ByLevel,
+  type Level,
+  needsRealTime,
+  reportedLevels,
+  strongestLevels,
+} from './levels.ts';
 import { inferListDependencies } from './lists/check.ts';
+import { mergeRangeVerdicts } from './merge-range-verdicts.ts';
 import { inferRegisterDependencies } from './registers/check.ts';
 import { WorkMeter, runTask, type Task } from './task.ts';
 import { ToleranceProof } from './tolerance/prove.ts';
@@ -56,9 +63,32 @@ export function checkTransactions(
 export function* checkTransactionsInSlices(
   history: TransactionHistory,
   budget: IsolationBudget,
+  options: Pick<TransactionOptions, 'wanted' | 'allow'>,
+): Task<TransactionVerdict | RepeatedValueError> {
+  const reported = reportedLevels(options.wanted);
+  if (history.inRange === undefined) return yield* checkLevels(history, budget, reported, options);
+  // Repeatable read has another dependency graph than the other levels, and so its own check.
+  const lenient = { ...history, rangesMayMiss: true };
+  const isLenientFirst = options.wanted === 'repeatable-read';
+  const first = yield* checkLevels(isLenientFirst ? lenient : history, budget, reported, options);
+  if ('message' in first) return first;
+  const isSettled =
+    first.levels['repeatable-read'] === true ||
+    first.anomalies.some((anomaly) => violatesLevel(anomaly, 'repeatable-read'));
+  if (isSettled && !isLenientFirst) return first;
+  const second = yield* checkLevels(isLenientFirst ? history : lenient, budget, reported, {});
+  if ('message' in second) return second;
+  return isLenientFirst
+    ? mergeRangeVerdicts({ lenient: first, strict: second }, options)
+    : mergeRangeVerdicts({ lenient: second, strict: first }, options);
+}
+
+function* checkLevels(
+  history: TransactionHistory,
+  budget: IsolationBudget,
+  reported: readonly Level[],
   { wanted, allow = [] }: Pick<TransactionOptions, 'wanted' | 'allow'>,
 ): Task<TransactionVerdict | RepeatedValueError> {
-  const reported = reportedLevels(wanted);
   const findings = new IsolationFindings(reported);
   const context = { history, meter: new WorkMeter(), budget, findings };
   let tolerance: ToleranceProof | undefined;
@@ -88,9 +118,7 @@ export function* checkTransactionsInSlices(
   return {
     levels: levels as TransactionVerdict['levels'],
     ...(reasons.length > 0 && { unknownReasons: Object.fromEntries(reasons) }),
-    strongest: satisfied.filter(
-      (level) => !satisfied.some((other) => other !== level && impliesLevel(other, level)),
-    ),
+    strongest: strongestLevels(satisfied),
     anomalies: tolerance?.anomalies ?? findings.bestAnomalyExamples,
     ...(tolerance?.isRefuted === false && { unproven: tolerance.unproven }),
     committed,

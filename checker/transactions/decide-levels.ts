@@ -39,7 +39,7 @@ export function* decideLevels(
   const levels = findings.levels.filter(
     (level) => history.lacksRealTime !== true || !needsRealTime(level),
   );
-  // There are no predicate reads, so the search for serializable also decides repeatable read.
+  // Unless a range read misses a write, the search for serializable also decides repeatable read.
   const searched = levels.filter((level) => level !== 'repeatable-read').reverse();
   const goal = wanted === 'repeatable-read' ? 'serializable' : wanted;
   // A level that needs missing real-time data can still be refuted through the levels that it

@@ -3,6 +3,7 @@ import type { Anomaly, Step } from './anomaly.ts';
 import { describeCrashedWriterCaveat, describeKey } from './describe.ts';
 import { CRASHED, type TransactionHistory } from './history.ts';
 import { leastSevereCycleClass, textbookAnomalyName, rotateToAntiDependency } from './names.ts';
+import { arisesFromRange, levelsRefutedThroughRange } from './ranges.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 import { classifyMissedWrite, markOrderOfReads } from './visibility/classify.ts';
 
@@ -37,9 +38,11 @@ export function* describeCycle(
   const reasons: string[] = [];
   const cycles = new Set([cycle]);
   const unexplained = new Set<string>();
+  let needsRange = false;
   for (const each of cycles) {
     for (const step of each) {
       if (meter.chargeSteps(HEAVY_STEP_COST)) yield;
+      needsRange ||= arisesFromRange(history, step);
       if (!('otherwise' in step) || step.otherwise === undefined || cycles.has(step.otherwise))
         continue;
       cycles.add(step.otherwise);
@@ -71,7 +74,11 @@ export function* describeCycle(
   return {
     name,
     knownAs,
-    refutes: doubtful ? ['read-committed'] : refutes,
+    refutes: doubtful
+      ? ['read-committed']
+      : needsRange
+        ? levelsRefutedThroughRange(refutes)
+        : refutes,
     transactions: [...numbers.keys()],
     sentences: statements,
     reasons,
@@ -123,7 +130,8 @@ function describeEdge(history: TransactionHistory, step: Step, nameOf: Transacti
     case 'read-write': {
       const seen = step.before === undefined ? 'nil' : nameOfValue(step.before);
       const read = describeKey(history, step.key) + (hasRegisters ? ` as ${seen}` : '');
-      return `${from} read ${read} before ${to} ${wrote(step.after)} it`;
+      const range = arisesFromRange(history, step) ? ' in a range' : '';
+      return `${from} read ${read}${range} before ${to} ${wrote(step.after)} it`;
     }
     default:
       return assertNever(step);

@@ -7,6 +7,7 @@ import {
   type TransactionHistory,
   writtenOrLastReadValue,
 } from './history.ts';
+import { isRangeRead } from './ranges.ts';
 
 /** Longer lists and transactions are abbreviated in the middle. */
 const SHOWN_ELEMENTS_MAX = 12;
@@ -39,7 +40,8 @@ export function describeKey({ nameOfKey }: TransactionHistory, key: number): str
 function describeOperation(history: TransactionHistory, row: number): string {
   const { hasRegisters = false, key, nameOfKey, version } = history;
   const name = nameOfKey(key[row] as number);
-  if (version[row] !== WRITE_VERSION_MARKER) return `r ${name} ${describeRead(history, row)}`;
+  if (version[row] !== WRITE_VERSION_MARKER)
+    return `${isRangeRead(history, row) ? 'range-read' : 'r'} ${name} ${describeRead(history, row)}`;
   return `${hasRegisters ? 'w' : 'append'} ${name} ${formatWrittenOrReadValue(history, row)}`;
 }
 
@@ -57,6 +59,22 @@ export function describeRead(history: TransactionHistory, row: number): string {
   return hasRegisters
     ? formatWrittenOrReadValue(history, row)
     : describeList(history, history.versions.at(version)?.values ?? [], detail[row]);
+}
+
+/** Returns the words that follow the description of a read, if it is part of a range read. */
+function describeRangeOf(history: TransactionHistory, row: number): string {
+  return isRangeRead(history, row) ? ' in a range' : '';
+}
+
+/** Describes two reads of a key by T1 that differ, of which at least one is part of a range read. */
+export function describeChangedRange(
+  history: TransactionHistory,
+  rows: readonly [number, number],
+): string {
+  const [first, second] = rows.map(
+    (row) => describeRead(history, row) + describeRangeOf(history, row),
+  );
+  return `T1 read ${describeKey(history, history.key[rows[0]] as number)} as ${first}, and then as ${second}`;
 }
 
 export function describeList(

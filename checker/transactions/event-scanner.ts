@@ -2,6 +2,7 @@ import { FieldNameResolver, findSemanticField } from '../format/field-names.ts';
 import type { Json } from '../history/history.ts';
 import { asObjectOrEmpty, type JsonObject } from '../history/json.ts';
 import { NULL_VALUE_ID, type Values } from '../history/values.ts';
+import { RANGE_MARK } from '../steps.ts';
 import { ByteCursor } from './byte-cursor.ts';
 import { isRead, SCALAR_LENGTH_MARKER, MicroOpBuffer, MICRO_OP_NAMES } from './step-buffer.ts';
 import { isSessionName } from '../format/fields/aliases.ts';
@@ -54,6 +55,7 @@ export class EventScanner {
   readonly #types: readonly Uint8Array[];
   readonly #verbs: readonly Uint8Array[];
   readonly #txn: Uint8Array;
+  readonly #rangeMark: Uint8Array;
   readonly #false: number;
   readonly #true: number;
   /** `EVENT_FIELD_NAMES`, followed by the ignored fields seen so far. */
@@ -72,6 +74,7 @@ export class EventScanner {
     this.#isEdn = isEdn;
     this.#syntax = describeStepSyntax(isEdn);
     this.#types = EVENT_TYPE_NAMES.map((name) => cursor.encodeToken(name));
+    this.#rangeMark = cursor.encodeToken(RANGE_MARK);
     this.#verbs = MICRO_OP_NAMES.map((name) => cursor.encodeToken(name));
     this.#fields = EVENT_FIELD_NAMES.map((name) => cursor.encodeToken(name));
     this.#txn = cursor.encodeToken('txn');
@@ -291,6 +294,10 @@ export class EventScanner {
       if (value === UNSCANNED_VALUE_ID) return false;
       steps.add(verb, key, value, SCALAR_LENGTH_MARKER);
     }
+    if (cursor.consumeClosingBracket(CLOSE_LIST)) return true;
+    if (!isRead(verb) || !cursor.consumeSeparator() || !cursor.consumeToken(this.#rangeMark))
+      return false;
+    steps.markRangeRead();
     return cursor.consumeClosingBracket(CLOSE_LIST);
   }
 }

@@ -140,9 +140,10 @@ export class IsolationFindings {
   get bestAnomalyExamples(): readonly Anomaly[] {
     return [...groupBy(this.anomalies, ({ name }) => name).values()]
       .flatMap((same) => same.toSorted(compareAnomalyExamples).slice(0, 1))
-      .toSorted(
-        (a, b) =>
-          severityRank(a) - severityRank(b) || anomalySortRank(a.name) - anomalySortRank(b.name),
-      );
+      .toSorted(compareBySeverity);
   }
+}
+
+export function compareBySeverity(a: Anomaly, b: Anomaly): number {
+  return severityRank(a) - severityRank(b) || anomalySortRank(a.name) - anomalySortRank(b.name);
 }

@@ -68,6 +68,10 @@ export interface TransactionHistory {
   /** For each operation: an index into `appended` for a write, or the number of elements read. */
   readonly detail: Int32Array;
   readonly key: Int32Array;
+  /** For each operation: 1 if it is part of a range read. Absent if the history has none. */
+  readonly inRange?: Uint8Array;
+  /** @internal If true, range reads cause no anti-dependencies, as at repeatable read. */
+  readonly rangesMayMiss?: boolean;
   readonly appended: readonly number[];
   readonly versions: VersionList;
   /** @internal For registers: the value of each version. */

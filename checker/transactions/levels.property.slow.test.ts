@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
 import { propertyTestRuns } from '../testing/runs.ts';
 import { DEFAULT_LEVELS } from './levels.ts';
-import { compareWeakLevelsWithBruteForce, compareWithBruteForce } from './testing/cross-check.ts';
+import {
+  compareRangesWithBruteForce,
+  compareWeakLevelsWithBruteForce,
+  compareWithBruteForce,
+} from './testing/cross-check.ts';
 import { MISSED_WRITE_CLASSES } from './visibility/classify.ts';
 import { STORED_OBJECT_TYPES } from './testing/small-history.ts';
 
@@ -25,5 +29,15 @@ test.each(STORED_OBJECT_TYPES)(
       (name) => objects === 'registers' || !name.endsWith('-process'),
     );
     expect([...names]).toEqual(expect.arrayContaining([...expected, 'G1c-process']));
+  },
+);
+
+test.each(STORED_OBJECT_TYPES)(
+  '%s: with range reads, the verdict for every level agrees with a brute-force search',
+  (objects) => {
+    const names = compareRangesWithBruteForce(objects, propertyTestRuns(4_000, 64));
+    expect([...names]).toEqual(
+      expect.arrayContaining(['repeatable-read', 'monotonic-atomic-view', 'phantom', 'G2-item']),
+    );
   },
 );

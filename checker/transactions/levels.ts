@@ -80,7 +80,7 @@ interface IsolationLevelRule {
 const COMMIT_ORDER_EDGES = WRITE_WRITE | WRITE_READ;
 export const DATA_DEPENDENCY_EDGES: number = WRITE_WRITE | WRITE_READ | READ_WRITE;
 
-/** There are no predicate reads, so repeatable read (Adya's PL-2.99) implies serializability. */
+/** Repeatable read (Adya's PL-2.99) differs from serializability only in its range reads. */
 export const ISOLATION_LEVEL_RULES: Readonly<Record<Level, IsolationLevelRule>> = {
   'read-uncommitted': { includes: [], edges: WRITE_WRITE },
   'read-committed': { includes: ['read-uncommitted'], edges: COMMIT_ORDER_EDGES },
@@ -147,6 +147,13 @@ export function impliesLevel(level: Level, weaker: Level): boolean {
   return (
     level === weaker ||
     ISOLATION_LEVEL_RULES[level].includes.some((next) => impliesLevel(next, weaker))
+  );
+}
+
+/** Returns the levels that no other of these levels implies. */
+export function strongestLevels(levels: readonly Level[]): readonly Level[] {
+  return levels.filter(
+    (level) => !levels.some((other) => other !== level && impliesLevel(other, level)),
   );
 }
 

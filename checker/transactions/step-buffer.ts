@@ -1,5 +1,6 @@
 import { canonicalJson } from '../history/json.ts';
 import { NULL_VALUE_ID, type Values } from '../history/values.ts';
+import { RANGE_MARK } from '../steps.ts';
 
 /** The names of the micro-operations. A verb is an index into this list. */
 export const MICRO_OP_NAMES: readonly string[] = ['r', 'append', 'w', 'read', 'write'];
@@ -7,12 +8,14 @@ export const MICRO_OP_R_INDEX = 0;
 export const MICRO_OP_APPEND_INDEX = 1;
 export const MICRO_OP_W_INDEX = 2;
 const MICRO_OP_READ_INDEX = 3;
+/** The verb of a read that has `RANGE_MARK`. It has no name of its own. */
+export const MICRO_OP_RANGE_INDEX = 5;
 
 /** The list length that marks an operation with a scalar value. */
 export const SCALAR_LENGTH_MARKER = -1;
 
 export function isRead(verb: number): boolean {
-  return verb === MICRO_OP_R_INDEX || verb === MICRO_OP_READ_INDEX;
+  return verb === MICRO_OP_R_INDEX || verb === MICRO_OP_READ_INDEX || verb === MICRO_OP_RANGE_INDEX;
 }
 
 /** A reusable buffer for the micro-operations of one event. Keys and values are value ids. */
@@ -41,6 +44,11 @@ export class MicroOpBuffer {
     this.used = used + 4;
   }
 
+  /** Makes the last operation, which is a read, part of a range read. */
+  markRangeRead(): void {
+    this.numbers[this.used - 4] = MICRO_OP_RANGE_INDEX;
+  }
+
   /**
    * Replaces the contents with the operations in a value. Returns an error message if it is
    * malformed.
@@ -65,7 +73,9 @@ export class MicroOpBuffer {
       }
       const key = parts[1];
       if (key === undefined) return 'an operation in a transaction has no key';
-      if (parts.length > 3)
+      const isInRange =
+        parts.length === 4 && isRead(verb) && values.value(parts[3] as number) === RANGE_MARK;
+      if (parts.length > 3 && !isInRange)
         return 'an operation has more than three elements, expected [function, key, value]';
       if (verb === MICRO_OP_APPEND_INDEX && parts.length < 3) return 'an append has no value';
       // `[:r x]` is short for `[:r x nil]`.
@@ -76,6 +86,7 @@ export class MicroOpBuffer {
         this.add(verb, key, this.elementsUsed, list.length);
         for (const element of list) this.elements[this.elementsUsed++] = element;
       }
+      if (isInRange) this.markRangeRead();
     }
     return undefined;
   }

@@ -28,6 +28,7 @@ export function findStepMismatch(
     const [before, after] = [values.elements(request), values.elements(result)];
     const kind = kindOf(result);
     if (kindOf(request) !== kind || before?.[1] !== after?.[1]) return false;
+    if (before?.[3] !== undefined && before[3] !== after?.[3]) return false;
     const value = before?.[2] ?? NULL_VALUE_ID;
     return kind === 'read' || value === NULL_VALUE_ID || value === after?.[2];
   };

@@ -2,7 +2,7 @@ import type { TransactionHistory } from './history.ts';
 
 /** Drops the reads of nil, following Knossos, for which such a read has no result. */
 export function withoutNilReads(history: TransactionHistory): TransactionHistory {
-  const { version, detail, key } = history;
+  const { version, detail, key, inRange } = history;
   const isRetained = (row: number): boolean => (version[row] as number) < 0 || detail[row] !== 0;
   /** The new number of each row, with a final sentinel entry. */
   const moved = new Int32Array(version.length + 1);
@@ -17,5 +17,6 @@ export function withoutNilReads(history: TransactionHistory): TransactionHistory
     version: retained(version),
     detail: retained(detail),
     key: retained(key),
+    ...(inRange && { inRange: inRange.filter((_, row) => isRetained(row)) }),
   };
 }

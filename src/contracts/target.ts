@@ -10,6 +10,7 @@ import type { Footprint, FootprintDefinition } from './footprint.ts';
 import type { NodeId } from './names.ts';
 import type { ServerAccess, ServerAddresses, ServerDefinition, UsedServers } from './servers.ts';
 import type { SqlAccess } from './sql-session.ts';
+import type { OptionalStep } from './transaction-steps.ts';
 import type { TopologyAccess } from './topology.ts';
 
 /** The addresses of a node, as one node of the cluster must use them. */
@@ -298,6 +299,8 @@ export type ConsistencyPromise = (
   readonly models?: readonly string[] | undefined;
   /** The isolation level of multi-key transactions. Default `strict-serializable`. */
   readonly isolation?: IsolationLevel | undefined;
+  /** The optional steps that the clients support in transactions: `range` and `wait`. */
+  readonly steps?: readonly OptionalStep[] | undefined;
   /** True if other nodes only forward their reads to the leader, so that a diagnosis never blames them. */
   readonly leaderServesReads?: boolean | undefined;
   /** Documented weaknesses. They apply to every workload, including transactions. */

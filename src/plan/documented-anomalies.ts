@@ -65,6 +65,7 @@ const PROMISE_MEMBERS: Record<PromiseMember, true> = {
   windowNs: true,
   models: true,
   isolation: true,
+  steps: true,
   leaderServesReads: true,
   weaknesses: true,
   clockOffset: true,

@@ -15,6 +15,7 @@ import type { UserError } from '../lib/user-error.ts';
 import { isClientBug, withClientBug } from '../targets/client-bugs.ts';
 import { withKeyPrefix } from '../targets/key-prefix.ts';
 import { requireSeparateNodes } from '../targets/start-command.ts';
+import { withOptionalSteps } from '../targets/optional-steps.ts';
 import { withUniqueStepKeys } from '../targets/step-keys.ts';
 import type { ClusterKind } from './cluster-kinds/kind.ts';
 import { countSpareNodes } from './faults/requested-faults.ts';
@@ -123,7 +124,7 @@ function wrapTarget(configured: Target, { flags, system, reportFailure }: PlanIn
   const { keyPrefix, defect } = system;
   // Built-in clients join the keys themselves, and a workload file chooses its own.
   const joinsKeys = system.target.hasCustomClients !== true || isModulePath(flags.workload ?? '');
-  const ready = joinsKeys ? configured : withUniqueStepKeys(configured);
+  const ready = withOptionalSteps(joinsKeys ? configured : withUniqueStepKeys(configured));
   const prefixed = keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix);
   const target = defect && isClientBug(defect) ? withClientBug(prefixed, defect) : prefixed;
   return reportFailure === undefined ? target : failAtFirstRequest(target, reportFailure);

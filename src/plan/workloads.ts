@@ -14,6 +14,7 @@ import { defined } from '../lib/assert.ts';
 import { SECOND } from '../lib/duration.ts';
 import { coversWorkload } from '../results/expectations.ts';
 import { withKeyPrefix } from '../targets/key-prefix.ts';
+import { requireDeclaredSteps } from '../targets/optional-steps.ts';
 import { describeForClients, withRenamedFunctions } from '../targets/renamed-functions.ts';
 import {
   addSessions,
@@ -177,6 +178,7 @@ function planWorkload(
   const shards = pollShards(system, isLeaderRead(system) ? 'primaries' : 'all');
   const readNodes = shards?.flatMap(({ nodes }) => nodes).length ?? countReadNodes(system);
   const load = parseLoadFlags(flags, workload, system.nodes, readNodes);
+  requireDeclaredSteps(target, declared, load);
   const thresholds = parseThresholdFlags(flags.threshold, {
     functions: workload.functions,
     workload: workload.name,

@@ -106,7 +106,7 @@ export class ResultDecoder {
   #decodeStep(step: RecordedTxnStep): Json {
     const result = isReadStep(step) ? this.#decode(step[2] ?? null) : undefined;
     if (result === undefined || result.type === 'error') return step;
-    return [step[0], step[1], result.type === 'value' ? result.value : null];
+    return [step[0], step[1], result.type === 'value' ? result.value : null, ...step.slice(3)];
   }
 
   #isAbsent(value: Json): boolean {

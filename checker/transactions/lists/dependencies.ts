@@ -1,5 +1,6 @@
 import type { CheckContext } from '../context.ts';
 import {
+  describeChangedRange,
   describeCrashedWriterCaveat,
   describeKey,
   describeRead,
@@ -7,8 +8,14 @@ import {
 } from '../describe.ts';
 import { type DependencyEdges, READ_WRITE, WRITE_READ, WRITE_WRITE } from '../edges.ts';
 import { WRITE_VERSION_MARKER, CRASHED, type TransactionHistory } from '../history.ts';
-import { CONSISTENT_READ_LEVELS, STABLE_READ_LEVELS } from '../levels.ts';
+import { CONSISTENT_READ_LEVELS } from '../levels.ts';
 import { forEachOperation } from '../operations.ts';
+import {
+  classifyChangedRead,
+  isRangeRead,
+  levelsRefutedThroughRange,
+  mayMissWrites,
+} from '../ranges.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from '../task.ts';
 import type { AppendOrders } from './orders.ts';
 
@@ -35,7 +42,9 @@ class ListDependencyBuilder {
   /** The current transaction's accesses to each key, valid where `#visited` names it. */
   readonly #visited: Int32Array;
   readonly #lastAppend: Int32Array;
+  /** The longest read that must not miss a write, and the most appends that any read has seen. */
   readonly #longestRead: Int32Array;
+  readonly #mostSeen: Int32Array;
   readonly #abortedAppendRead: Int32Array;
   /** For each list prefix: the last read of exactly that prefix whose transaction then appended. */
   readonly #updater: Int32Array;
@@ -53,6 +62,7 @@ class ListDependencyBuilder {
     this.#visited = new Int32Array(history.keys).fill(-1);
     this.#lastAppend = new Int32Array(history.keys);
     this.#longestRead = new Int32Array(history.keys);
+    this.#mostSeen = new Int32Array(history.keys);
     this.#abortedAppendRead = new Int32Array(history.keys);
     this.#updater = new Int32Array(orders.order.length + history.keys).fill(-1);
   }
@@ -77,6 +87,7 @@ class ListDependencyBuilder {
       this.#visited[key] = transaction;
       this.#lastAppend[key] = -1;
       this.#longestRead[key] = -1;
+      this.#mostSeen[key] = -1;
       this.#abortedAppendRead[key] = -1;
     }
     const before = this.#lastAppend[key] as number;
@@ -85,7 +96,7 @@ class ListDependencyBuilder {
     const most = longest < 0 ? -1 : (position[longest] as number);
     if (this.#history.version[row] === WRITE_VERSION_MARKER) {
       if (before < 0 && longest >= 0) this.#checkLostUpdate(key, longest);
-      if (at >= 0 && at < most) this.#reportFutureRead(row);
+      if (at >= 0 && at < (this.#mostSeen[key] as number)) this.#reportFutureRead(row);
       if (before >= 0) this.#checkAppendOrder(before, row);
       // If the append was read, the inference of the order has found the dirty update.
       if (at < 0 && before < 0) this.#checkDirtyUpdate(this.#abortedAppendRead[key] as number, row);
@@ -93,11 +104,14 @@ class ListDependencyBuilder {
     } else if (at >= 0) {
       if (this.#orders.aborted.size > 0 && this.#abortedAppendRead[key] === -1)
         this.#abortedAppendRead[key] = this.#findAbortedAppend(row);
+      if (at > (this.#mostSeen[key] as number)) this.#mostSeen[key] = at;
+      const mayMiss = mayMissWrites(this.#history, row);
       // The read must end with the transaction's own last append.
       const own = before < 0 ? at - 1 : (position[before] as number);
       if (own !== at - 1 || (before >= 0 && own < 0)) this.#reportMissedAppend(row, before);
-      else if (before < 0 && most >= 0 && at !== most) this.#reportChangedList(row);
-      if (at > most) this.#longestRead[key] = row;
+      else if (before < 0 && most >= 0 && at !== most && !mayMiss)
+        this.#reportChangedList([longest, row]);
+      if (at > most && !mayMiss) this.#longestRead[key] = row;
     }
   }
 
@@ -145,7 +159,10 @@ class ListDependencyBuilder {
     const isIdentical = version[other] === version[read] && detail[other] === detail[read];
     if (!isIdentical && (this.#findAbortedAppend(other) >= 0 || this.#findAbortedAppend(read) >= 0))
       return;
-    this.#context.findings.countAnomaly('lost-update', CONSISTENT_READ_LEVELS, () => ({
+    const levels = [other, read].some((row) => isRangeRead(this.#history, row))
+      ? levelsRefutedThroughRange(CONSISTENT_READ_LEVELS)
+      : CONSISTENT_READ_LEVELS;
+    this.#context.findings.countAnomaly('lost-update', levels, () => ({
       transactions: [owner[other] as number, owner[read] as number],
       sentences: [
         `T1 and T2 read the same version of ${this.#describeKeyOf(read)}, and both then appended to it`,
@@ -179,6 +196,7 @@ class ListDependencyBuilder {
       this.#edges.add(writer, transaction, WRITE_READ);
       if (this.#nextAppend[append] !== 0) this.#checkIntermediateRead(row, append);
     }
+    if (mayMissWrites(this.#history, row)) return;
     if (next < (begin[key + 1] as number)) {
       const overwriter = owner[order[next] as number] as number;
       if (overwriter !== transaction) this.#edges.add(transaction, overwriter, READ_WRITE);
@@ -266,10 +284,16 @@ class ListDependencyBuilder {
     }));
   }
 
-  #reportChangedList(read: number): void {
-    this.#context.findings.countAnomaly('internal', STABLE_READ_LEVELS, () => ({
-      transactions: [this.#orders.owner[read] as number],
-      sentences: [`T1 read ${this.#describeKeyOf(read)} twice and got different lists`],
+  #reportChangedList(reads: readonly [number, number]): void {
+    const history = this.#history;
+    const { name, refutes } = classifyChangedRead(history, reads);
+    this.#context.findings.countAnomaly(name, refutes, () => ({
+      transactions: [this.#orders.owner[reads[0]] as number],
+      sentences: [
+        reads.some((row) => isRangeRead(history, row))
+          ? describeChangedRange(history, reads)
+          : `T1 read ${this.#describeKeyOf(reads[0])} twice and got different lists`,
+      ],
     }));
   }
 

@@ -5,6 +5,7 @@ import type { CycleEdge } from '../cycles.ts';
 import { READ_WRITE, REAL_TIME_EDGE, SESSION_EDGE, WRITE_READ } from '../edges.ts';
 import { WRITE_VERSION_MARKER, writtenOrLastReadValue } from '../history.ts';
 import { forEachOperationInTxn } from '../operations.ts';
+import { mayMissWrites } from '../ranges.ts';
 import type { Task } from '../task.ts';
 import type { AppendOrders } from './orders.ts';
 
@@ -69,7 +70,8 @@ function* findOverwritingAppend(
     const at = position[row] as number;
     if (first >= 0 || at < 0 || (version[row] === WRITE_VERSION_MARKER) === (kind === READ_WRITE))
       return;
-    if ((lastRanks.get(key[row] as number) ?? -1) >= at) first = row;
+    if ((lastRanks.get(key[row] as number) ?? -1) >= at && !mayMissWrites(history, row))
+      first = row;
   });
   assert(first >= 0, `no pair of operations causes this dependency edge (kind ${kind})`);
   yield* forEachOperationInTxn(history, to, meter, (row) => {

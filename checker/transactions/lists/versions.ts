@@ -1,5 +1,6 @@
 import type { CheckContext } from '../context.ts';
 import { forEachOperation } from '../operations.ts';
+import { mayMissWrites } from '../ranges.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
 import { extendKnownOrder, type KeyVersions } from '../tolerance/version-orders.ts';
 import type { AppendOrders } from './orders.ts';
@@ -21,7 +22,7 @@ export function* collectListVersions(
     keys.push(extendKnownOrder(read, later));
   });
   yield* forEachOperation(history, meter, 3, (transaction, row) => {
-    if ((history.version[row] as number) < 0) return;
+    if ((history.version[row] as number) < 0 || mayMissWrites(history, row)) return;
     const seen = known[history.key[row] as number]?.[position[row] as number];
     if (seen !== undefined && seen.writer !== transaction) seen.readers.push(transaction);
   });

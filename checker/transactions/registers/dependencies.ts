@@ -1,5 +1,10 @@
 import type { CheckContext } from '../context.ts';
-import { describeKey, describeConflictingReads, formatWrittenOrReadValue } from '../describe.ts';
+import {
+  describeChangedRange,
+  describeKey,
+  describeConflictingReads,
+  formatWrittenOrReadValue,
+} from '../describe.ts';
 import { type DependencyEdges, WRITE_READ, WRITE_WRITE } from '../edges.ts';
 import {
   ABORTED,
@@ -8,9 +13,15 @@ import {
   type TransactionHistory,
   writtenOrLastReadValue,
 } from '../history.ts';
-import { type Level, CONSISTENT_READ_LEVELS, STABLE_READ_LEVELS } from '../levels.ts';
+import { type Level, CONSISTENT_READ_LEVELS } from '../levels.ts';
 import { forEachOperation } from '../operations.ts';
 import { PackedLists } from '../packed-lists.ts';
+import {
+  classifyChangedRead,
+  isRangeRead,
+  levelsRefutedThroughRange,
+  mayMissWrites,
+} from '../ranges.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
 import {
@@ -48,6 +59,8 @@ interface RegisterScanState {
   visitor: number;
   read: VersionNumber | undefined;
   own: VersionNumber | undefined;
+  /** The row of the operation that returned `read`. A read by key replaces one in a range. */
+  readRow: number;
   /** The index in `#sources` of that transaction's last read since its own last write, or -1. */
   lastSource: number;
 }
@@ -65,6 +78,8 @@ class RegisterDependencyBuilder {
   /** The version for the row of each write. */
   readonly #versionAt: Int32Array;
   readonly #happened: Uint8Array;
+  /** The versions whose last updater has read them only in a range. */
+  readonly #updatedAfterRange = new Set<VersionNumber>();
   /** The writers that the current transaction read from, each with the index of the previous one for its key. */
   readonly #sources: number[] = [];
   #sourcesUsed = 0;
@@ -97,6 +112,7 @@ class RegisterDependencyBuilder {
         visitor: INITIAL_VERSION_WRITER,
         read: undefined,
         own: undefined,
+        readRow: -1,
         lastSource: -1,
       });
     });
@@ -200,7 +216,7 @@ class RegisterDependencyBuilder {
     }
     if (this.#history.version[row] === WRITE_VERSION_MARKER) {
       if (register.own === undefined && register.read !== undefined) {
-        this.#recordReadModifyWrite(transaction, register.read);
+        this.#recordReadModifyWrite(transaction, register.read, register.readRow);
       }
       for (let at = register.lastSource; at >= 0; at = this.#sources[at + 1] as number)
         this.#edges.add(this.#sources[at] as number, transaction, WRITE_WRITE);
@@ -215,14 +231,15 @@ class RegisterDependencyBuilder {
       return;
     }
     if (write >= 0) {
-      this.#recordRead(transaction, register, this.#versionWrittenAt(write));
+      this.#recordRead(transaction, row, register, this.#versionWrittenAt(write));
       return;
     }
     if (register.initialValue === 'unknown') {
       register.initialValue = value;
       register.initialRead = row;
     }
-    if (value === register.initialValue) this.#recordRead(transaction, register, register.initial);
+    if (value === register.initialValue)
+      this.#recordRead(transaction, row, register, register.initial);
     else this.#reportUnwrittenRead(transaction, row, register);
   }
 
@@ -254,16 +271,23 @@ class RegisterDependencyBuilder {
     });
   }
 
-  #recordRead(reader: number, register: RegisterScanState, seen: VersionNumber): void {
+  #recordRead(reader: number, row: number, register: RegisterScanState, seen: VersionNumber): void {
     const { own, read } = register;
-    if (seen === (own ?? read)) return;
+    if (seen === (own ?? read)) {
+      if (!isRangeRead(this.#history, row)) register.readRow = row;
+      return;
+    }
     const writer = this.#writer[seen] as number;
-    if (own !== undefined || read !== undefined) {
-      this.#reportInconsistentRead(reader, register, seen);
+    const mayMiss = mayMissWrites(this.#history, row);
+    if (own !== undefined || (read !== undefined && !mayMiss)) {
+      this.#reportInconsistentRead(reader, row, register, seen);
     }
     if (writer === reader) return;
-    if (own === undefined) register.read = seen;
-    if (this.#readers.last[seen] !== reader) this.#readers.add(seen, reader);
+    if (own === undefined && !mayMiss) {
+      register.read = seen;
+      register.readRow = row;
+    }
+    if (this.#readers.last[seen] !== reader && !mayMiss) this.#readers.add(seen, reader);
     if (writer === INITIAL_VERSION_WRITER) return;
     const isAborted = this.#history.outcome[writer] === ABORTED;
     if (isAborted || !this.#isFinal(seen, register.key)) {
@@ -290,11 +314,24 @@ class RegisterDependencyBuilder {
     );
   }
 
-  #reportInconsistentRead(reader: number, register: RegisterScanState, seen: VersionNumber): void {
-    const levels =
-      register.own === undefined ? STABLE_READ_LEVELS : ['monotonic-atomic-view' as const];
-    this.#reportAnomaly('internal', levels, [reader], () =>
-      this.#describeInconsistentRead(register, seen),
+  #reportInconsistentRead(
+    reader: number,
+    row: number,
+    register: RegisterScanState,
+    seen: VersionNumber,
+  ): void {
+    const history = this.#history;
+    const describe = (): string => this.#describeInconsistentRead(register, seen);
+    if (register.own !== undefined) {
+      this.#reportAnomaly('internal', ['monotonic-atomic-view'], [reader], describe);
+      return;
+    }
+    const reads = [register.readRow, row] as const;
+    const { name, refutes } = classifyChangedRead(history, reads);
+    this.#reportAnomaly(name, refutes, [reader], () =>
+      reads.some((one) => isRangeRead(history, one))
+        ? describeChangedRange(history, reads)
+        : describe(),
     );
   }
 
@@ -306,7 +343,7 @@ class RegisterDependencyBuilder {
   }
 
   /** Records a write after a read of the same key, and detects dirty and lost updates. */
-  #recordReadModifyWrite(updater: number, seen: VersionNumber): void {
+  #recordReadModifyWrite(updater: number, seen: VersionNumber, readRow: number): void {
     const writer = this.#writer[seen] as number;
     if (writer !== INITIAL_VERSION_WRITER && this.#history.outcome[writer] === ABORTED) {
       this.#reportAnomaly(
@@ -319,10 +356,15 @@ class RegisterDependencyBuilder {
     }
     const other = this.#updaters.last[seen] as number;
     this.#updaters.add(seen, updater);
+    const wasInRange = this.#updatedAfterRange.delete(seen);
+    const isInRange = isRangeRead(this.#history, readRow);
+    if (isInRange) this.#updatedAfterRange.add(seen);
     if (other < 0) return;
     this.#reportAnomaly(
       'lost-update',
-      CONSISTENT_READ_LEVELS,
+      wasInRange || isInRange
+        ? levelsRefutedThroughRange(CONSISTENT_READ_LEVELS)
+        : CONSISTENT_READ_LEVELS,
       [other, updater],
       () => `T1 and T2 read ${this.#describeVersion(seen)}, and both then wrote to it`,
     );

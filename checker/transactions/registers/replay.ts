@@ -4,6 +4,7 @@ import {
   type TransactionHistory,
   writtenOrLastReadValue,
 } from '../history.ts';
+import { mayMissWrites } from '../ranges.ts';
 import type { TopologicalSchedule } from '../search/schedule.ts';
 import type { WorkMeter, Task } from '../task.ts';
 import type { RegisterObservations } from './observations.ts';
@@ -33,7 +34,7 @@ export function* verifyScheduleByReplay(
       pending[key] = row;
       return true;
     }
-    if (outcome[transaction] !== COMMITTED) return true;
+    if (outcome[transaction] !== COMMITTED || mayMissWrites(history, row)) return true;
     const write = (holder[key] === transaction ? pending : committed)[key] as number;
     return (
       writtenOrLastReadValue(history, row) ===

@@ -5,6 +5,7 @@ import type { CycleEdge } from '../cycles.ts';
 import { READ_WRITE, REAL_TIME_EDGE, SESSION_EDGE, WRITE_READ } from '../edges.ts';
 import { WRITE_VERSION_MARKER, writtenOrLastReadValue } from '../history.ts';
 import { forEachOperationInTxn } from '../operations.ts';
+import { mayMissWrites } from '../ranges.ts';
 import type { Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
 import type { RegisterObservations } from './observations.ts';
@@ -44,6 +45,7 @@ export function* resolveRegisterEdge(
     )
       return;
     if (kind === READ_WRITE && writes.owner[sourceOf(row)] === from) return;
+    if (mayMissWrites(history, row)) return;
     const key = history.key[row] as number;
     const before = writtenOrLastReadValue(history, row);
     const read = firstReads.get(sourceOf(row));

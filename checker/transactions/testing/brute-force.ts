@@ -85,7 +85,9 @@ function levelsSatisfiedFrom(
       if (step[0] === 'append' || transaction.outcome !== 'ok') return step;
       const [seen, state] = [visibleValues(step[2], objects), initial.get(step[1]) ?? []];
       if (state.every((value, i) => seen[i] === value))
-        return ['r', step[1], seen.slice(state.length)];
+        return step[3] === undefined
+          ? ['r', step[1], seen.slice(state.length)]
+          : ['r', step[1], seen.slice(state.length), step[3]];
       // Only a write replaces the value of a register, and nothing removes elements from a list.
       isPossible &&= objects === 'registers' && seen.length > 0;
       return step;
@@ -107,10 +109,17 @@ function levelsSatisfiedFrom(
         : writesFollowObservedValues(order, aborted)
     )
       found.add('read-uncommitted');
-    if (isOfLists ? satisfiesReadCommitted(order) : readsCommittedValues(order))
-      for (const level of listWeakLevels(order, objects)) found.add(level);
+    const isCommitted = isOfLists ? satisfiesReadCommitted(order) : readsCommittedValues(order);
+    const weak = isCommitted ? listWeakLevels(order, objects) : [];
+    for (const level of weak) found.add(level);
+    // The reads by key are serial. A range read may be older, but has the writes of its transaction.
+    if (
+      weak.includes('monotonic-atomic-view') &&
+      isValidSerialOrder(order.map(withoutRangeReads), objects)
+    )
+      found.add('repeatable-read');
     if (!isValidSerialOrder(order, objects)) continue;
-    found.add('serializable').add('repeatable-read');
+    found.add('serializable');
     if (isOrdered(precedesInSameProcess)) found.add('strong-session-serializable');
     if (isOrdered(precedesInRealTime)) found.add('strict-serializable');
   }
@@ -122,6 +131,10 @@ function levelsSatisfiedFrom(
   for (const [level, isBefore] of snapshots)
     if (hasSnapshotSchedule(happened, isBefore, objects)) found.add(level);
   return found;
+}
+
+function withoutRangeReads(transaction: SmallTransaction): SmallTransaction {
+  return { ...transaction, steps: transaction.steps.filter((step) => step.length < 4) };
 }
 
 /** Returns the values that a read sees. A register shows only the last value written. */

@@ -1,3 +1,4 @@
+import { violatesLevel } from '../anomaly.ts';
 import { checkTransactions, type TransactionVerdict } from '../check.ts';
 import { type Level, LEVELS, OPTIONAL_LEVELS, reportedLevels } from '../levels.ts';
 import { verifyCycle } from '../verify-cycle.ts';
@@ -10,12 +11,14 @@ import {
   addRandomInitialState,
   generateStaleReads,
   generateUnreadAppends,
+  seededIntGenerator,
 } from './draw-history.ts';
 import {
   buildHistory,
   toJsonLines,
   type StoredObjectType,
   type InitialStateAndTiming,
+  type SmallMicroOp,
   type SmallTransaction,
 } from './small-history.ts';
 
@@ -91,6 +94,49 @@ export function compareWeakLevelsWithBruteForce(
     const wanted = OPTIONAL_LEVELS[seed % OPTIONAL_LEVELS.length];
     for (const { name } of checkAgainstBruteForce(small, objects, setting, wanted).anomalies)
       names.add(name);
+  }
+  return names;
+}
+
+/** Turns about half of the reads of a history into range reads. */
+export function markRandomRanges(
+  seed: number,
+  small: readonly SmallTransaction[],
+): readonly SmallTransaction[] {
+  const draw = seededIntGenerator(~seed);
+  return small.map((transaction) => ({
+    ...transaction,
+    steps: transaction.steps.map((step): SmallMicroOp =>
+      step[0] === 'r' && draw(2) === 0 ? ['r', step[1], step[2], 'range'] : step,
+    ),
+  }));
+}
+
+/** Compares histories with range reads with brute force. Returns the strongest levels and anomalies. */
+export function compareRangesWithBruteForce(
+  objects: StoredObjectType,
+  histories: number,
+): ReadonlySet<string> {
+  const names = new Set<string>();
+  for (let seed = 0; seed < histories; seed++) {
+    const { small, setting } =
+      seed % 2 === 0
+        ? generateRandomCase(seed / 2)
+        : { small: generateStaleReads(seed), setting: {} };
+    const wanted =
+      seed % 5 === 0 ? 'repeatable-read' : LEVELS[Math.floor(seed / 3) % LEVELS.length];
+    const { anomalies, levels, strongest } = checkAgainstBruteForce(
+      markRandomRanges(seed, small),
+      objects,
+      setting,
+      wanted,
+    );
+    for (const level of ['repeatable-read', 'serializable'] as const) {
+      if (anomalies.some((one) => violatesLevel(one, level)) === (levels[level] === false))
+        continue;
+      throw new Error(`seed ${seed}: the anomalies contradict the verdict on ${level}`);
+    }
+    for (const name of [...strongest, ...anomalies.map((one) => one.name)]) names.add(name);
   }
   return names;
 }

@@ -6,7 +6,7 @@ import { TransactionReader } from '../reader.ts';
 /** A micro-operation, such as `['append', 'x', 1]` or `['r', 'x', [1]]`. */
 export type SmallMicroOp =
   | readonly ['append', key: string, value: number]
-  | readonly ['r', key: string, values: readonly number[]];
+  | readonly ['r', key: string, values: readonly number[], mark?: 'range'];
 
 export interface SmallTransaction {
   readonly process: number;
@@ -29,12 +29,14 @@ export function toJsonLines(
   objects: StoredObjectType = 'lists',
 ): string {
   const events = transactions.flatMap(({ process, steps: ofLists, outcome, invoke, complete }) => {
-    const steps = ofLists.map(([f, name, value]) => {
+    const steps = ofLists.map(([f, name, value, ...mark]) => {
       const key = /^\d+$/.test(name) ? Number(name) : name;
-      if (objects === 'lists') return [f, key, value];
-      return f === 'r' ? [f, key, value.at(-1) ?? null] : ['w', key, value];
+      if (objects === 'lists') return [f, key, value, ...mark];
+      return f === 'r' ? [f, key, value.at(-1) ?? null, ...mark] : ['w', key, value];
     });
-    const requested = steps.map((step) => (step[0] === 'r' ? ['r', step[1], null] : step));
+    const requested = steps.map((step) =>
+      step[0] === 'r' ? ['r', step[1], null, ...step.slice(3)] : step,
+    );
     const value = outcome === 'ok' ? steps : requested;
     return [
       { at: invoke, event: { type: 'invoke', process, f: 'txn', value: requested } },
@@ -96,7 +98,7 @@ export function parseAndCheckHistory(text: string | Uint8Array): HistoryWithVerd
 /**
  * Parses transactions in a short notation: `ax1 rx1,2` appends 1 to x and reads x as `[1 2]`. The
  * prefix `!` marks an aborted transaction, `?` an unknown outcome, and `2:` process 2. `wx1` equals
- * `ax1`, for register histories. By default, each transaction has its own process, and they run
+ * `ax1`, for register histories, and `Rx1` is a read in a range. By default, each transaction has its own process, and they run
  * sequentially unless `isConcurrent` is set.
  */
 export function parseTransactionShorthand(
@@ -112,6 +114,7 @@ export function parseTransactionShorthand(
       .map((step): SmallMicroOp => {
         const key = defined(step[1], 'a key');
         const values = step.slice(2) === '' ? [] : step.slice(2).split(',').map(Number);
+        if (step.startsWith('R')) return ['r', key, values, 'range'];
         return !step.startsWith('r') ? ['append', key, values[0] ?? 0] : ['r', key, values];
       }),
     invoke: isConcurrent ? i : 2 * i,

@@ -14,6 +14,7 @@ interface ObservedRead {
   readonly hasOwnWrite: boolean;
   /** False for a read of a register that its transaction has written. */
   readonly isExternal: boolean;
+  readonly isInRange: boolean;
 }
 
 /**
@@ -36,20 +37,23 @@ export function listWeakLevels(
     visible: (
       reader: SmallTransaction,
       earlier: readonly ObservedRead[],
+      isInRange: boolean,
     ) => readonly SmallTransaction[],
   ): boolean =>
     reads.entries().every(([reader, all]) =>
-      all.every(({ key, writers, hasOwnWrite, isExternal }, i) => {
+      all.every(({ key, writers, hasOwnWrite, isExternal, isInRange }, i) => {
         const newest = Math.max(-1, ...writers.map((writer) => order.indexOf(writer)));
         const isMissed = (other: SmallTransaction): boolean =>
           order.indexOf(other) > newest &&
           other.steps.some(([f, written]) => f === 'append' && written === key);
-        return hasOwnWrite && !(isExternal && visible(reader, all.slice(0, i)).some(isMissed));
+        return (
+          hasOwnWrite && !(isExternal && visible(reader, all.slice(0, i), isInRange).some(isMissed))
+        );
       }),
     );
 
   const levels: Level[] = ['read-committed'];
-  const isMonotonic = holds((_, earlier) => writersOf(earlier));
+  const isMonotonic = holds((_, earlier, isInRange) => (isInRange ? [] : writersOf(earlier)));
   if (isMonotonic) levels.push('monotonic-atomic-view');
   const keepsSessions = order.every(
     (later, i) => !order.slice(i + 1).some((other) => precedesInSameProcess(other, later)),
@@ -68,7 +72,7 @@ function observeReads(
   objects: StoredObjectType,
 ): readonly ObservedRead[] {
   const own = new Map<string, number>();
-  return reader.steps.flatMap(([f, key, values]) => {
+  return reader.steps.flatMap(([f, key, values, mark]) => {
     if (f === 'append') own.set(key, values);
     if (f === 'append' || reader.outcome !== 'ok') return [];
     const shown = objects === 'lists' ? values : values.slice(-1);
@@ -80,6 +84,14 @@ function observeReads(
         ),
     );
     const hasOwnWrite = !own.has(key) || own.get(key) === values.at(-1);
-    return [{ key, writers, hasOwnWrite, isExternal: objects === 'lists' || !own.has(key) }];
+    return [
+      {
+        key,
+        writers,
+        hasOwnWrite,
+        isExternal: objects === 'lists' || !own.has(key),
+        isInRange: mark !== undefined,
+      },
+    ];
   });
 }

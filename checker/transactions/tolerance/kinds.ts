@@ -1,4 +1,4 @@
-import { CONSISTENT_READ_LEVELS, type Level } from '../levels.ts';
+import { CONSISTENT_READ_LEVELS, type Level, STABLE_READ_LEVELS } from '../levels.ts';
 import {
   CYCLE_ANOMALY_CLASSES,
   CYCLE_SUFFIXES,
@@ -6,6 +6,7 @@ import {
   type CycleSuffix,
   levelsRefutedByCycle,
 } from '../names.ts';
+import { levelsRefutedThroughRange } from '../ranges.ts';
 import { MISSED_WRITE_CLASSES } from '../visibility/classify.ts';
 
 /** A kind of anomaly, with the method that finds it. */
@@ -38,6 +39,7 @@ export const ANOMALY_KINDS: readonly AnomalyKind[] = [
     refutes: ['read-committed'],
   })),
   { type: 'operation', name: 'lost-update', refutes: CONSISTENT_READ_LEVELS },
+  { type: 'operation', name: 'phantom', refutes: levelsRefutedThroughRange(STABLE_READ_LEVELS) },
   ...MISSED_WRITE_CLASSES.map(({ name, level }): AnomalyKind => ({
     type: 'missed-write',
     name,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { propertyTestRuns } from '../../testing/runs.ts';
 import type { Level } from '../levels.ts';
 import { type IsolationResult, judgeIsolation } from '../result.ts';
-import { generateRandomCase } from '../testing/cross-check.ts';
+import { generateRandomCase, markRandomRanges } from '../testing/cross-check.ts';
 import { generateStaleReads } from '../testing/draw-history.ts';
 import {
   buildHistory,
@@ -43,7 +43,8 @@ test.each(STORED_OBJECT_TYPES)(
   (objects) => {
     let tolerated = 0;
     for (let seed = 0; seed < propertyTestRuns(4000, 16); seed++) {
-      const small = seed % 2 === 0 ? generateRandomCase(3 * seed).small : generateStaleReads(seed);
+      const drawn = seed % 2 === 0 ? generateRandomCase(3 * seed).small : generateStaleReads(seed);
+      const small = seed % 3 === 0 ? markRandomRanges(seed, drawn) : drawn;
       for (const [level, allow, weaker] of EQUIVALENCES) {
         const { valid, levels } = judge(small, objects, level, allow);
         expect(valid === true, `${level}\n${toJsonLines(small, objects)}`).toBe(levels[weaker]);
@@ -71,6 +72,11 @@ test.each([
   // The write skew shares its anti-dependency with the read skew, so the first search skips it.
   [false, 'serializable', 'G-single', 'ax1 ay1 rz | rx1 ry aw1 | rw az1'],
   ['unknown', 'causal', 'fractured-read', 'ax1 ay1 | ry rx1'],
+  [true, 'repeatable-read', 'G-single', `${READ_SKEW} | Ru av1 | Rv au1`],
+  [false, 'repeatable-read', 'G-single', `ax1 ay1 | Rx1 Ry | ${WRITE_SKEW}`],
+  [false, 'serializable', 'G-single', `${READ_SKEW} | Ru av1 | Rv au1`],
+  [false, 'snapshot-isolation', 'G-single', 'ax1 | Rx Rx1'],
+  [true, 'snapshot-isolation', 'G-single,phantom', 'ax1 | Rx Rx1'],
 ] as const)('valid is %s at %s with %s tolerated: %s', (valid, level, allow, text) => {
   const small = parseTransactionShorthand(text.split(' | '), { isConcurrent: true });
   for (const objects of STORED_OBJECT_TYPES) {

@@ -50,6 +50,7 @@ export class ToleranceProof {
       (kind) =>
         violatesLevel(kind, level) &&
         !tolerated.includes(kind.name) &&
+        (kind.name !== 'phantom' || context.history.inRange !== undefined) &&
         (kind.type !== 'missed-write' || context.findings.levels.includes(kind.level)),
     );
   }
@@ -97,7 +98,8 @@ export class ToleranceProof {
     yield* this.#reportRefutingCycle(certain, inference, cycles);
     if (hasUnorderedList || this.isRefuted) return;
     // A second, different read of a key can hide a lost update, which is also a G-single.
-    const mayHideLostUpdate = found.has('internal') && this.#tolerated.includes('G-single');
+    const mayHideLostUpdate =
+      (found.has('internal') || found.has('phantom')) && this.#tolerated.includes('G-single');
     this.#forbidden = this.#forbidden.filter(
       ({ type, name }) =>
         type === 'cycle' ||

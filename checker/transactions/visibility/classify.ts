@@ -2,6 +2,7 @@ import type { MissedWriteClass, Step } from '../anomaly.ts';
 import { type TransactionHistory, writtenOrLastReadValue } from '../history.ts';
 import type { Visibility } from '../levels.ts';
 import { rotateToAntiDependency } from '../names.ts';
+import { isRangeRead } from '../ranges.ts';
 import { HEAVY_STEP_COST, type Task, type WorkMeter } from '../task.ts';
 
 const NON_MONOTONIC_REASON =
@@ -75,7 +76,7 @@ export function markOrderOfReads(
   let hasSeen = false;
   for (let row = begin[missed.from] as number; row < (end[missed.from] as number); row++) {
     if ((version[row] as number) < 0) continue;
-    if (hasSeen && key[row] === missed.key) {
+    if (hasSeen && key[row] === missed.key && !isRangeRead(history, row)) {
       const isMissed = hasRegisters
         ? writtenOrLastReadValue(history, row) === missed.before
         : !contains(row, missed.after);

@@ -1,4 +1,5 @@
 import { COMMITTED, WRITE_VERSION_MARKER } from '../history.ts';
+import { isRangeRead } from '../ranges.ts';
 import type { Task } from '../task.ts';
 import type { VisibilityScan, VisibleWriteCallback } from './order.ts';
 import { findEarlierShownWrite, INITIAL_STATE, NO_SOURCE } from './sources.ts';
@@ -37,6 +38,7 @@ export function* visitSessionWrites(scan: VisibilityScan, visit: VisibleWriteCal
  * in total (Møldrup and Pavlogiannis 2025, AWDIT).
  *
  * @param isEarlierOnly - if true, a read makes a transaction visible only to the later reads
+ *   that are not part of a range
  */
 export function* visitObservedWrites(
   scan: VisibilityScan,
@@ -95,7 +97,7 @@ export function* visitObservedWrites(
     for (let row = high - 1; row >= low; row--) {
       if (source[row] === NO_SOURCE) continue;
       nextRead[row] = firstRead[key[row] as number] as number;
-      firstRead[key[row] as number] = row;
+      if (!isEarlierOnly || !isRangeRead(history, row)) firstRead[key[row] as number] = row;
       rankMin = Math.min(rankMin, findOldestMissed(row));
     }
     for (let row = low; row < high; row++) {

@@ -63,7 +63,12 @@ const KINDS_UNRELATED_TO_LOST_WRITES: ReadonlySet<AnomalyKind> = new Set([
 ]);
 
 /** The anomalies that one transaction shows, whichever other transactions are lost. */
-const LOCAL_ANOMALY_NAMES: ReadonlySet<string> = new Set(['internal', 'G1b', 'wrong-total']);
+const LOCAL_ANOMALY_NAMES: ReadonlySet<string> = new Set([
+  'internal',
+  'phantom',
+  'G1b',
+  'wrong-total',
+]);
 
 export function kindOfIsolationAnomaly({ name }: Pick<ReportedAnomaly, 'name'>): AnomalyKind {
   return KIND_BY_ANOMALY_NAME.get(name) ?? 'other';

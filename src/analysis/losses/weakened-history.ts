@@ -92,10 +92,10 @@ function listVersions(key: string | undefined, steps: Json, isRead: boolean): re
 function withoutRepetitions(one: Operation): Operation {
   if (one.f !== 'txn' || one.outcome !== 'ok' || !one.applied) return one;
   const output = asArrayOrEmpty(one.output).map((step): Json => {
-    const [type = null, name = null, list] = asArrayOrEmpty(step);
+    const [type = null, name = null, list, ...mark] = asArrayOrEmpty(step);
     if (type !== 'r' || !Array.isArray(list)) return step;
     const distinct = new Map(asArrayOrEmpty(list).map((each) => [canonicalJson(each), each]));
-    return [type, name, [...distinct.values()]];
+    return [type, name, [...distinct.values()], ...mark];
   });
   return { ...one, output };
 }

@@ -5,6 +5,7 @@ import { readLocalRelease } from '../../plan/named-version.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
 import type { DrawnRounds } from './round-chain.ts';
 import type { WorkloadChoice } from './space.ts';
+import { drawStepSettings } from './step-settings.ts';
 import type { TurnKey, Turns } from './turns.ts';
 import type { WorkloadMix } from './workload-rotation.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
@@ -123,6 +124,7 @@ export function drawSettings(
   );
   const ofWorkloads = {
     ...(trial && { ...drawWorkloadSettings(mix, random), 'workload.readShare': String(readShare) }),
+    ...(trial && drawStepSettings(mix, random)),
     ...(largeShare !== undefined && { 'workload.largeShare': String(largeShare) }),
   };
   const settings = new Map([

@@ -11,7 +11,7 @@ const RELATIVE_IMPORT_PATTERN =
   /(?:\b(?:from|import|require)\s*\(?|\((?=\s*\S+\.(?:[cm]?[jt]s|json)['"`]))\s*['"`](\.\.?\/[^'"`\n\0]*)/g;
 const MODULE_SUFFIXES = ['', '.ts', '.js', '.json', '/index.ts', '/index.js'];
 /** These members of a promise decide no verdict. */
-const DESCRIPTIVE_MEMBERS = ['note', 'models', 'leaderServesReads'];
+const DESCRIPTIVE_MEMBERS = ['note', 'models', 'steps', 'leaderServesReads'];
 
 const digest = (text: string): string => hash('sha256', text).slice(0, 16);
 

@@ -91,6 +91,7 @@ export function addBuiltInClient(
         ...promise,
         models: ofClient.models?.filter((model) => promise.models?.includes(model) !== false),
         isolation: promise.isolation ?? ofClient.isolation,
+        steps: promise.steps?.filter((step) => ofClient.steps?.includes(step) === true),
       };
     },
     acceptEndpoints(urls, given) {

@@ -15,6 +15,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import { INSTANCE_ROLE, type NodeRole } from '../../lib/roles.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import { isRecord } from '../responses.ts';
+import { OPTIONAL_STEPS } from '../../contracts/transaction-steps.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { findWindowProblem } from '../../contracts/anomaly.ts';
 
@@ -350,6 +351,14 @@ export function asConsistencyPromise(value: unknown): ConsistencyPromise | undef
   if (models !== undefined && !isStringList(models)) return undefined;
   const isWeaker = consistency === 'weaker' && isNonEmptyString(note);
   return consistency === 'linearizable' || isWeaker ? (value as ConsistencyPromise) : undefined;
+}
+
+/** Describes a malformed `steps` field. Returns undefined if it is valid. */
+export function findMalformedSteps({ steps = [] }: ConsistencyPromise): string | undefined {
+  const isValid = isStringList(steps) && steps.every((one) => OPTIONAL_STEPS.includes(one));
+  return isValid
+    ? undefined
+    : `steps must be a list of ${OPTIONAL_STEPS.map((one) => `'${one}'`).join(' and ')}`;
 }
 
 /** Describes a malformed `clockOffset` or `leases` field. Returns undefined if both are valid. */

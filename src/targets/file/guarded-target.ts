@@ -23,6 +23,7 @@ import {
   copyPlainTraits,
   isArgumentList,
   isStringList,
+  findMalformedSteps,
   findMalformedTiming,
   findMalformedWeakness,
   isStringRecord,
@@ -136,7 +137,8 @@ function readPromisedConsistency(
       "promises returned neither { consistency: 'linearizable' } nor { consistency: 'weaker', note }",
     );
   }
-  const problem = findMalformedWeakness(promise) ?? findMalformedTiming(promise);
+  const problem =
+    findMalformedWeakness(promise) ?? findMalformedTiming(promise) ?? findMalformedSteps(promise);
   if (problem !== undefined) throw targetFileError(code, `in the result of promises, ${problem}`);
   return moveFaultsToWeakness(promise);
 }

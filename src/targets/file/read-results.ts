@@ -86,24 +86,26 @@ export function interpretReadResult(
  * `rw-transactions`.
  *
  * @param position - the number of the micro-operation, from 1
+ * @param f - the kind of read, because a client decodes each kind with code of its own
  */
 export function interpretReadStep(
   position: number,
   result: unknown,
   { model, written }: ReadContext,
   bad: (why: string) => Error,
+  f: 'txn' | 'range' = 'txn',
 ): Json {
   const isList = model === 'list-append';
   const isWellFormed = isList
     ? Array.isArray(result) && result.every(Number.isInteger)
     : result === null || Number.isInteger(result);
   if (isWellFormed) {
-    written.recordReturnedValue('txn', result as Json);
+    written.recordReturnedValue(f, result as Json);
     return result as Json;
   }
   const absent = isList ? [] : null;
   if (result === '') return absent;
-  if (!written.hasReturnedWrittenValue('txn')) {
+  if (!written.hasReturnedWrittenValue(f)) {
     const expected = isList ? 'a list of integers' : 'an integer';
     throw bad(
       `must read ${expected} in micro-operation ${position}; use ${JSON.stringify(absent)} for an absent key`,

@@ -2,7 +2,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Json } from '../../../checker/index.ts';
 import type { Invocation } from '../../contracts/client.ts';
+import type { RangeBounds } from '../../contracts/transaction-steps.ts';
 import { isMultiKeyTransaction } from '../key-prefix.ts';
+import { interpretRangeRows } from './range-results.ts';
 import {
   interpretReadResult,
   interpretReadStep,
@@ -14,6 +16,7 @@ import { isJson } from './values.ts';
 type Step = readonly Json[];
 
 const isReadStep = ([kind]: Step): boolean => kind === 'r' || kind === 'read';
+const isRangeStep = ([kind]: Step): boolean => kind === 'range';
 
 /**
  * Returns the steps that the history records. A client that drops a micro-operation or returns numbers
@@ -35,7 +38,7 @@ export function interpretTransactionResult(
   const isProven = written.hasReturnedWrittenValue('txn') && written.hasReturnedWrittenValue(form);
   let returned = result;
   if (!Array.isArray(result) && isProven) {
-    if (!requested.some(isReadStep)) return undefined;
+    if (!requested.some(isReadStep) || requested.some(isRangeStep)) return undefined;
     const isEmpty = result === undefined || result === null || result === '';
     const read = isEmpty ? null : toUnwrittenText(result);
     returned = requested.map((step) => (isReadStep(step) ? step.with(2, read) : step));
@@ -47,9 +50,12 @@ export function interpretTransactionResult(
     const actual: readonly unknown[] = Array.isArray(returned[i]) ? returned[i] : [];
     const isRead = isReadStep(step);
     const isMultiKey = isMultiKeyTransaction(invocation);
-    const fixed = isMultiKey && !isRead ? [kind, key, sent] : [kind, key];
+    const isRange = isMultiKey && isRangeStep(step);
+    const fixed = isMultiKey && !isRead && !isRange ? [kind, key, sent] : [kind, key];
     if (!isDeepStrictEqual(actual.slice(0, fixed.length), fixed))
       throw bad(`changes micro-operation ${i + 1}; only reads may be filled in`);
+    if (isRange)
+      return [kind, key, interpretRangeRows(i + 1, key as RangeBounds, actual[2], context, bad)];
     if (!isRead) return step;
     if (isMultiKey) return [kind, key, interpretReadStep(i + 1, actual[2], context, bad)];
     const read = actual.length < 3 ? null : actual[2];

@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { ALL_ISOLATION_LEVELS } from '../../../checker/index.ts';
 import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
 import type { ConsistencyPromise, LaunchSpec } from '../../contracts/target.ts';
+import { OPTIONAL_STEPS } from '../../contracts/transaction-steps.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import { lastLines } from '../../lib/log-tail.ts';
 import {
@@ -53,6 +54,7 @@ const DESCRIPTION_SCHEMA = z.strictObject({
   allows: z.array(z.enum(ANOMALY_KINDS)).optional(),
   isolation: z.enum(ALL_ISOLATION_LEVELS).optional(),
   models: NAMES.optional(),
+  steps: z.array(z.enum(OPTIONAL_STEPS)).optional(),
   concurrency: z.int().min(1).default(1),
   has_leader: z.boolean().optional(),
   needs_leader: z.boolean().default(false),
@@ -112,12 +114,13 @@ async function requestDescription(request: DescribeRequest): Promise<DriverDescr
   const first = await describe(null);
   const promises = new Map<string, ConsistencyPromise>();
   for (const mode of first.read_modes) {
-    const { consistency, note, allows, isolation: level, models } = await describe(mode);
+    const { consistency, note, allows, isolation: level, models, steps } = await describe(mode);
     const strength = consistency === 'weaker' ? { consistency, note, allows } : { consistency };
     promises.set(mode, {
       ...strength,
       isolation: level,
       models: models && [...models, ...MODELS_WITHOUT_TXN],
+      ...(steps && { steps }),
     });
   }
   return {

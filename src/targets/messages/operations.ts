@@ -64,7 +64,11 @@ export function toRequestBody(invocation: Invocation, context: OperationContext)
   if (isMultiKeyTransaction(invocation))
     return {
       type,
-      txn: mapMicroOps(value, ([f, name, one]) => [f, keys.encode(String(name)), one]),
+      txn: mapMicroOps(value, ([f, name, one]) => [
+        f,
+        typeof name === 'string' ? keys.encode(name) : name,
+        one,
+      ]),
     };
   const head = { type, key: keys.encode(key ?? '') };
   if (type === 'txn') return { ...head, txn: value };
@@ -159,7 +163,7 @@ function normalizeResult(
   return mapMicroOps(result, ([f, key, value]) => [
     f,
     keys.decode(key),
-    value ?? (f === 'r' && model === 'list-append' ? [] : null),
+    value ?? (f === 'range' || (f === 'r' && model === 'list-append') ? [] : null),
   ]);
 }
 

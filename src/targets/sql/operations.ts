@@ -1,7 +1,9 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Json } from '../../../checker/index.ts';
 import { encodeBatch, WRITE_BATCH } from '../../contracts/batch.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
+import { OPTIONAL_STEPS, type RangeBounds } from '../../contracts/transaction-steps.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
 import type { Table } from './table.ts';
 
@@ -10,8 +12,8 @@ export const REGISTER_MODELS: readonly string[] = ['register', 'cas-register'];
 /** The micro-operations that a transaction may contain, by model. */
 const MICRO_OPS_BY_MODEL: ReadonlyMap<string, readonly string[]> = new Map([
   ['txn-kv', ['if', 'read', 'write', 'delete']],
-  ['list-append', ['r', 'append']],
-  ['rw-transactions', ['r', 'w']],
+  ['list-append', ['r', 'append', ...OPTIONAL_STEPS]],
+  ['rw-transactions', ['r', 'w', ...OPTIONAL_STEPS]],
 ]);
 
 export const SUPPORTED_FUNCTIONS: readonly string[] = ['read', 'write', 'cas', 'txn', 'scan'];
@@ -20,7 +22,7 @@ export const SUPPORTED_MODELS: readonly string[] = [
   ...MICRO_OPS_BY_MODEL.keys(),
 ];
 
-type MicroOperation = readonly [word: string, key: string | number, value: Json];
+type MicroOperation = readonly [word: string, key: Json, value: Json];
 
 /** Runs the statements of an operation, without BEGIN and COMMIT. */
 export type SqlStatementsRunner = (table: Table) => Promise<Completion>;
@@ -39,7 +41,7 @@ export function toSqlOperation(
   throw unsupportedOperationError(invocation, model, fields);
 }
 
-const READING_STEPS: ReadonlySet<string> = new Set(['r', 'read', 'if']);
+const READING_STEPS: ReadonlySet<string> = new Set(['r', 'read', 'if', ...OPTIONAL_STEPS]);
 
 export function mayWrite({ f, value }: Invocation): boolean {
   if (f !== 'txn' || !Array.isArray(value)) return f !== 'read' && f !== 'scan';
@@ -86,7 +88,7 @@ function makeTxnExecutor(
   return async (table) => {
     const done: MicroOperation[] = [];
     for (const [type, name, given] of microOps) {
-      const key = group === undefined ? String(name) : `${group}/${name}`;
+      const key = group === undefined ? String(name) : `${group}/${String(name)}`;
       let result = given;
       if (type === 'if') {
         // Comparisons come first, so nothing has been written yet.
@@ -94,7 +96,10 @@ function makeTxnExecutor(
         if (!isEqual) return { type: 'ok', value, applied: false };
       } else if (type === 'r' || type === 'read') {
         result = await (model === 'list-append' ? table.readList(key) : table.read(key));
-      } else if (type === 'append') await table.append(key, given);
+      } else if (type === 'range') {
+        result = await table.readRange(name as RangeBounds, model === 'list-append');
+      } else if (type === 'wait') await sleep(Number(given));
+      else if (type === 'append') await table.append(key, given);
       else await table.write(key, type === 'delete' ? null : given);
       done.push([type, name, result]);
     }

@@ -1,6 +1,7 @@
 import type { EncodedWrite } from '../../contracts/batch.ts';
 import type { Json } from '../../../checker/index.ts';
 import { toListResult } from '../../contracts/damaged-results.ts';
+import type { RangeBounds, RangeRow } from '../../contracts/transaction-steps.ts';
 import { parseStoredValue } from '../responses.ts';
 import { type QueryFunction, KV_TABLE_NAME, type SqlDriverAndDialect } from './wire.ts';
 
@@ -49,10 +50,15 @@ export class Table {
     }
   }
 
-  /** A list is stored with a comma before each element. */
   async readList(key: string): Promise<Json> {
-    const elements = ((await this.#readValueText(key)) ?? '').replace(/^,/, '');
-    return toListResult(parseStoredValue(`[${elements}]`));
+    return parseList((await this.#readValueText(key)) ?? '');
+  }
+
+  async readRange(bounds: RangeBounds, isList: boolean): Promise<readonly RangeRow[]> {
+    const sql = `SELECT k, v FROM ${KV_TABLE_NAME} WHERE k >= ? AND k < ?`;
+    const { rows } = await this.#query(sql, bounds);
+    const parse = isList ? parseList : parseStoredValue;
+    return rows.map(([key, value]) => [String(key), parse(String(value))]);
   }
 
   async append(key: string, element: Json): Promise<void> {
@@ -107,6 +113,11 @@ export class Table {
   async #readValueText(key: string, clause?: string): Promise<string | undefined> {
     return (await this.#query(`SELECT v FROM ${formatSource(clause)} WHERE k = ?`, [key])).value;
   }
+}
+
+/** A list is stored with a comma before each element. */
+function parseList(text: string): Json {
+  return toListResult(parseStoredValue(`[${text.replace(/^,/, '')}]`));
 }
 
 function formatSource(clause: string | undefined): string {

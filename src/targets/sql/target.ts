@@ -10,6 +10,7 @@ import type {
   PromiseContext,
   Target,
 } from '../../contracts/target.ts';
+import { OPTIONAL_STEPS } from '../../contracts/transaction-steps.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import { connectTo, type SessionRules } from './client.ts';
@@ -392,6 +393,7 @@ function promisedConsistency(
   const common = {
     models: documented.models ?? SUPPORTED_MODELS,
     isolation,
+    steps: OPTIONAL_STEPS,
     ...(weaknesses.length > 0 && { weaknesses }),
   };
   return weaker === undefined
