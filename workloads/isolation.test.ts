@@ -1,4 +1,7 @@
 import { expect, test } from 'vitest';
+import { isRangeReadStep } from '../checker/internal.ts';
+import type { WaitingTransaction } from '../src/contracts/transaction-steps.ts';
+import { epochOfKeyNumber } from '../src/lib/epoch-keys.ts';
 import { makeRandom } from '../src/lib/prng.ts';
 import { workloads } from './index.ts';
 import { rwTransactions } from './isolation.ts';
@@ -47,4 +50,30 @@ test('in nearly every race of rw-transactions, each reads a key that the other w
       !keys(a, 'r').isDisjointFrom(keys(b, 'w')) && !keys(b, 'r').isDisjointFrom(keys(a, 'w')),
   );
   expect(races.length).toBeGreaterThan(70);
+});
+
+test('ranges cover keys of one length in each epoch, and the final reads use none', () => {
+  const settings = { rangeShare: 0.5, waitShare: 0.2, waitMs: 500, keyWrites: 2 };
+  const options = { keyOps: 200, concurrency: 1, values: undefined, settings };
+  const generator = rwTransactions.generator(options, makeRandom('ranges'));
+  for (let epoch = 0; epoch < 2; epoch++) {
+    const all = Array.from({ length: 1_000 }, (_, nowNs): WaitingTransaction[] => {
+      const draw = generator.next({ process: 0, client: 0, nowNs });
+      return draw.type === 'invoke' ? [draw.invocation] : [];
+    }).flat();
+    const steps = all.flatMap(({ value }) => microOpsOf(value));
+    expect(steps.filter(isRangeReadStep).length).toBeGreaterThan(1_000);
+    expect(new Set(steps.map(([, key]) => key.length)).size).toBe(1);
+    const epochs = steps.map(([, key]) => epochOfKeyNumber(Number(key.slice(1))));
+    expect(new Set(epochs)).toEqual(new Set([epoch]));
+    const waits = all.flatMap(({ wait }) => wait?.ms ?? []);
+    expect(waits.length / all.length).toBeCloseTo(0.2, 1);
+    expect([Math.min(...waits) < 10, Math.max(...waits) > 400]).toEqual([true, true]);
+    expect(Math.max(...waits)).toBeLessThanOrEqual(500);
+    const last = generator.finalReads().flatMap(({ value }) => microOpsOf(value));
+    expect(last.some(isRangeReadStep)).toBe(false);
+    const written = new Set(steps.flatMap(([kind, key]) => (kind === 'w' ? key : [])));
+    expect(written.isSubsetOf(new Set(last.map(([, key]) => key)))).toBe(true);
+    generator.epochs?.endEpoch();
+  }
 });

@@ -35,7 +35,7 @@ test.each(STORED_OBJECT_TYPES)(
 test.each(STORED_OBJECT_TYPES)(
   '%s: with range reads, the verdict for every level agrees with a brute-force search',
   (objects) => {
-    const names = compareRangesWithBruteForce(objects, propertyTestRuns(4_000, 64));
+    const names = compareRangesWithBruteForce(objects, propertyTestRuns(8_000, 20));
     expect([...names]).toEqual(
       expect.arrayContaining(['repeatable-read', 'monotonic-atomic-view', 'phantom', 'G2-item']),
     );

@@ -76,7 +76,7 @@ test.each([
   [false, 'repeatable-read', 'G-single', `ax1 ay1 | Rx1 Ry | ${WRITE_SKEW}`],
   [false, 'serializable', 'G-single', `${READ_SKEW} | Ru av1 | Rv au1`],
   [false, 'snapshot-isolation', 'G-single', 'ax1 | Rx Rx1'],
-  [true, 'snapshot-isolation', 'G-single,phantom', 'ax1 | Rx Rx1'],
+  [true, 'snapshot-isolation', 'G-single,phantom,lost-update', 'ax1 | Rx Rx1'],
 ] as const)('valid is %s at %s with %s tolerated: %s', (valid, level, allow, text) => {
   const small = parseTransactionShorthand(text.split(' | '), { isConcurrent: true });
   for (const objects of STORED_OBJECT_TYPES) {

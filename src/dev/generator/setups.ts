@@ -1,5 +1,6 @@
 import { namedWorkloads } from '../../../workloads/index.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
+import { STEP_SHARE_SETTINGS } from '../../contracts/transaction-steps.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import type { Behaviour, Conduct } from '../../harness/testing/fake-data.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
@@ -40,6 +41,7 @@ export interface Setup extends Combination {
   readonly options: GivenOptions;
 }
 
+const STEP_SETTINGS = ['workload.rangeShare=0.2', 'workload.waitShare=0.1'];
 const MICROSECOND = 1_000;
 const LATENCIES_NS = [5 * MICROSECOND, 200 * MICROSECOND, 3 * MILLISECOND, 30 * MILLISECOND];
 /** On a slower store, the clients fall behind the rate, and no longer start in pairs. */
@@ -199,7 +201,7 @@ function drawOtherOptions(workload: Workload, random: SeededRandomGenerator): Gi
   const setting = workload.settings?.findLast(
     ({ name }) => name === 'keys' || name === 'groupKeys',
   );
-  return {
+  const options = {
     ...sometimes({ concurrency: random.pick(['6', '16']) }),
     // An informer on a short-lived collection watches only once, so it would never resume.
     ...(needsOf(workload).isPerKey === true &&
@@ -208,5 +210,10 @@ function drawOtherOptions(workload: Workload, random: SeededRandomGenerator): Gi
     ...sometimes({ progressTimeout: '10s' }),
     ...(setting &&
       random.float() < 0.4 && { set: [`workload.${setting.name}=${random.pick([2, 6])}`] }),
+  };
+  const hasSteps = workload.settings?.includes(STEP_SHARE_SETTINGS.range) === true;
+  return {
+    ...options,
+    ...(hasSteps && sometimes({ set: [...(options.set ?? []), ...STEP_SETTINGS] })),
   };
 }

@@ -3,6 +3,7 @@ import { findStoreModel } from '../../../workloads/testing/objects.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import type { ConsistencyPromise, Target, TargetDefinition } from '../../contracts/target.ts';
+import { OPTIONAL_STEPS } from '../../contracts/transaction-steps.ts';
 import { isReadOnly } from '../../harness/testing/fake-data.ts';
 import {
   FAKE_ELECTION_NS,
@@ -16,6 +17,7 @@ import { adaptTargetDefinition } from '../../targets/file/load.ts';
 import type { UserCodeBoundary } from '../../targets/file/user-code.ts';
 import { findRunPrefix } from '../../targets/key-prefix.ts';
 import { describeForClients } from '../../targets/renamed-functions.ts';
+import { performOptionalSteps } from './optional-steps.ts';
 import type { Setup } from './setups.ts';
 
 export const TARGET_NAME = 'generated';
@@ -29,7 +31,11 @@ export function countNodes({ topology }: Setup): number {
 function describeTarget(setup: Setup) {
   const { workload, topology, declaration } = setup;
   const { functions, model } = describeForClients(workload);
-  const always = { models: [model], leases: { toleranceNs: 100 * MILLISECOND } };
+  const always = {
+    models: [model],
+    steps: OPTIONAL_STEPS,
+    leases: { toleranceNs: 100 * MILLISECOND },
+  };
   const strict = { ...always, consistency: 'linearizable' } as const;
   const promise = { ...always, ...statePromise(setup) };
   const byMode: Readonly<Record<string, ConsistencyPromise>> =
@@ -89,11 +95,11 @@ function defineTarget(setup: Setup, store: FakeStore): TargetDefinition {
       const client = store.client(node, findStoreModel(options));
       return {
         async invoke(invocation, deadlineNs) {
-          const completion = await (topology === 'replicas' &&
-          node !== primary &&
-          !isReadOnly(invocation)
-            ? store.refuse('read-only')
-            : client.invoke(withoutLogPrefix(invocation), deadlineNs));
+          const completion = await performOptionalSteps(invocation, (plain) =>
+            topology === 'replicas' && node !== primary && !isReadOnly(plain)
+              ? store.refuse('read-only')
+              : client.invoke(withoutLogPrefix(plain), deadlineNs),
+          );
           return toAnswer(invocation, completion, isTerse);
         },
         close: async () => client[Symbol.asyncDispose](),

@@ -355,7 +355,7 @@ export function asConsistencyPromise(value: unknown): ConsistencyPromise | undef
 
 /** Describes a malformed `steps` field. Returns undefined if it is valid. */
 export function findMalformedSteps({ steps = [] }: ConsistencyPromise): string | undefined {
-  const isValid = isStringList(steps) && steps.every((one) => OPTIONAL_STEPS.includes(one));
+  const isValid = Array.isArray(steps) && steps.every((one) => OPTIONAL_STEPS.includes(one));
   return isValid
     ? undefined
     : `steps must be a list of ${OPTIONAL_STEPS.map((one) => `'${one}'`).join(' and ')}`;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkKey, type HistoryEvent, MODELS, pair } from '../../../checker/index.ts';
 import { WrittenTypeTracker } from '../file/values.ts';
-import { INTEGER_KEYS, toCompletion, toRequestBody } from './operations.ts';
+import { INTEGER_KEYS, STRING_KEYS, toCompletion, toRequestBody } from './operations.ts';
 
 const READ = { f: 'read', key: 'k1', value: null };
 const WRITE = { f: 'write', key: 'k1', value: 3 };
@@ -135,5 +135,18 @@ test('a driver can report that it redirected a read', () => {
     value: 3,
     servedBy: 'n2',
     isRedirected: true,
+  });
+});
+
+test('a driver receives ranges and waits as they are, and may return null for an empty range', () => {
+  const context = { model: 'list-append', written: new WrittenTypeTracker(), keys: STRING_KEYS };
+  const [range, wait] = [['range', ['k10', 'k12'], null] as const, ['wait', null, 5] as const];
+  const invocation = { f: 'txn', value: [range, wait, range] };
+  expect(toRequestBody(invocation, context)).toEqual({ type: 'txn', txn: invocation.value });
+  const filled = ['range', ['k10', 'k12'], [['k11', [1]]]];
+  const body = { type: 'txn_ok', txn: [range, wait, filled] };
+  expect(toCompletion(invocation, { type: 'response', body, line: '' }, context)).toEqual({
+    type: 'ok',
+    value: [['range', ['k10', 'k12'], []], wait, filled],
   });
 });

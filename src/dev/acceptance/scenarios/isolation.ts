@@ -25,13 +25,16 @@ interface IsolationCase {
 
 const LOST_UPDATE_ANOMALY = 'lost-update';
 const SNAPSHOT_ISOLATION_FLAGS = '--isolation repeatable-read --set mariadb.snapshotIsolation=true';
+/** Short-lived keys make inserts, and so phantoms, frequent. */
+const STEP_FLAGS =
+  '--set workload.rangeShare=0.3 --set workload.waitShare=0.05 --set workload.waitMs=50 --set workload.keyWrites=4';
 const READ_COMMITTED_CASE: IsolationCase = {
-  flags: '--isolation read-committed',
+  flags: `--isolation read-committed ${STEP_FLAGS}`,
   level: 'read-committed',
-  shows: ['read skew', LOST_UPDATE_ANOMALY],
+  shows: ['read skew', LOST_UPDATE_ANOMALY, 'phantom'],
 };
 const SERIALIZABLE_CASE: IsolationCase = {
-  flags: '--isolation serializable',
+  flags: `--isolation serializable ${STEP_FLAGS}`,
   level: 'serializable',
   shows: [],
 };
@@ -39,13 +42,21 @@ const SERIALIZABLE_CASE: IsolationCase = {
 const CASES_BY_DATABASE: Readonly<Record<'postgres' | 'mariadb', readonly IsolationCase[]>> = {
   postgres: [
     READ_COMMITTED_CASE,
-    { flags: '--isolation repeatable-read', level: 'snapshot-isolation', shows: ['write skew'] },
+    {
+      flags: `--isolation repeatable-read ${STEP_FLAGS}`,
+      level: 'snapshot-isolation',
+      shows: ['write skew'],
+    },
     SERIALIZABLE_CASE,
   ],
   mariadb: [
     { ...READ_COMMITTED_CASE, isOnlyLong: true },
     { flags: '--isolation repeatable-read', level: 'read-committed', shows: [LOST_UPDATE_ANOMALY] },
-    { flags: SNAPSHOT_ISOLATION_FLAGS, level: 'snapshot-isolation', shows: ['write skew'] },
+    {
+      flags: `${SNAPSHOT_ISOLATION_FLAGS} ${STEP_FLAGS}`,
+      level: 'snapshot-isolation',
+      shows: ['write skew'],
+    },
     { ...SERIALIZABLE_CASE, isOnlyLong: true },
     // Galera, with one client for each node: transactions that overlap are on different nodes.
     {
@@ -62,7 +73,7 @@ const CASES_BY_DATABASE: Readonly<Record<'postgres' | 'mariadb', readonly Isolat
 export const isolation: Scenario = {
   name: 'isolation',
   promise:
-    'PostgreSQL and MariaDB show the anomalies that each level allows within a minute, and no others; Galera ' +
+    'PostgreSQL and MariaDB show the anomalies that each level allows within a minute, and no others, also with range reads and waits; Galera ' +
     'breaks snapshot isolation without faults; raft and etcd stay strictly serializable through ten seeds of faults',
   measures: 'limits',
   async run(context) {
