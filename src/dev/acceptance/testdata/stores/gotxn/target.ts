@@ -2,6 +2,8 @@ import { HttpClient, type TargetDefinition } from 'gong/target';
 import { connect } from './client.ts';
 import names from './names.json' with { type: 'json' };
 
+/** Older releases of Gong do not know the declaration `steps`. */
+const IS_OLD_GONG = process.env['GOTXN_OLD_GONG'] === '1';
 const BUG_SETTINGS = ['none', ...names.early, ...names.late];
 const MODELS = [
   'register',
@@ -32,6 +34,7 @@ export const target: TargetDefinition = {
     consistency: 'linearizable',
     isolation: 'strict-serializable',
     models: MODELS,
+    ...(!IS_OLD_GONG && { steps: ['range', 'wait'] }),
   }),
   resolveSettings({ bug = 'none', gcLifetimeMs = '3000', moveEveryMs = '3000', ...others }) {
     const [unknown] = Object.keys(others);
