@@ -68,7 +68,11 @@ function toStatement([f, key, value]: Step, model: string) {
     const [from, to] = key as readonly [string, string];
     return { f: 'scan', key: from, value: to };
   }
-  return { f: translate(f, model), key: String(key as string | number), value };
+  return {
+    f: translate(f, model),
+    key: typeof key === 'string' ? key : JSON.stringify(key),
+    value,
+  };
 }
 
 function translate(f: string, model: string): string {
