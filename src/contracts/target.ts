@@ -299,7 +299,7 @@ export type ConsistencyPromise = (
   readonly models?: readonly string[] | undefined;
   /** The isolation level of multi-key transactions. Default `strict-serializable`. */
   readonly isolation?: IsolationLevel | undefined;
-  /** The optional steps that the clients support in transactions: `range` and `wait`. */
+  /** The optional steps that the clients support in transactions: `range` and `wait`. Default: none. */
   readonly steps?: readonly OptionalStep[] | undefined;
   /** True if other nodes only forward their reads to the leader, so that a diagnosis never blames them. */
   readonly leaderServesReads?: boolean | undefined;
