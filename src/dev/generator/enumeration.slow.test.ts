@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { trySetupsInParallel } from './parallel.ts';
 import { drawSetups, listCombinations } from './setups.ts';
 import { Tally, UNDECIDED_SHARE_MAX } from './tally.ts';
-import { trySetup } from './trials.ts';
 
 // The seed is fixed, so that only a change of Gong can change a result. `npm run generate` tries new seeds.
 test(
@@ -9,7 +9,13 @@ test(
   { timeout: 3_600_000 },
   async () => {
     const tally = new Tally();
-    for (const setup of drawSetups(listCombinations(), '1')) tally.add(await trySetup(setup));
+    const combinations = listCombinations();
+    let tried = 0;
+    await trySetupsInParallel(drawSetups(combinations, '1'), (result) => {
+      tally.add(result);
+      tried++;
+    });
+    expect(tried).toBe(combinations.length);
     expect.soft(tally.unexpected).toEqual([]);
     expect.soft(tally.undecidedShare).toBeLessThanOrEqual(UNDECIDED_SHARE_MAX);
   },

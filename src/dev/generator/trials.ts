@@ -11,8 +11,13 @@ export interface JudgedSetup extends Observation {
   readonly judgement: Judgement;
 }
 
-/** Only one setup at a time can run in a thread. */
 export async function trySetup(setup: Setup): Promise<JudgedSetup> {
+  const observation = await observeSetup(setup);
+  return { ...observation, setup, judgement: judge(setup, observation) };
+}
+
+/** Only one setup at a time can run in a thread. */
+export async function observeSetup(setup: Setup): Promise<Observation> {
   using project = new SimulatedProject(setup);
   const exit = await COMMANDS[setup.command](project).catch((error: unknown) => {
     if (!(error instanceof UserError) || error.kind !== 'usage' || project.hasStarted)
@@ -21,8 +26,7 @@ export async function trySetup(setup: Setup): Promise<JudgedSetup> {
     return undefined;
   });
   const { differences, differencesBeforeCrash, text } = project;
-  const observation = { exit, differences, differencesBeforeCrash, text };
-  return { ...observation, setup, judgement: judge(setup, observation) };
+  return { exit, differences, differencesBeforeCrash, text };
 }
 
 /** The line begins with the arguments of `npm run generate` that repeat the setup. */
