@@ -163,6 +163,17 @@ test('a lost write does not prolong the wait for replicas to converge', async ()
   expect(events.at(-1)?.time).toBeLessThan(finalReadsNs + 4 * SECOND);
 });
 
+test('the repeated reads of a lost write become rarer while nothing changes', async () => {
+  const flaws = { drops: { fromNs: 0, untilNs: Infinity } };
+  const countReads = async (convergeNs: number): Promise<number> => {
+    const run = await simulateRun({ seed: '4', workload: 'rw-register', flaws, convergeNs });
+    expect(run.events.at(-1)?.time).toBeGreaterThan(run.finalReadsNs + convergeNs);
+    expect(await weakKinds('register', run)).toContain('lost-write');
+    return run.events.filter(({ time }, i) => time - i >= run.finalReadsNs).length;
+  };
+  expect(await countReads(16 * SECOND)).toBeLessThan(2 * (await countReads(2 * SECOND)));
+});
+
 test('the keys suspected of a lost write are a bounded, even sample of the whole run', () => {
   const released: string[] = [];
   const suspects = new KeySample(256, (key) => void released.push(key));

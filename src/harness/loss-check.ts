@@ -38,6 +38,8 @@ const STALENESS_WAIT_NS_MAX = 10 * SECOND;
 const KEYS_PER_READ_BATCH = 32;
 const READERS_PER_NODE = 8;
 const REREAD_PAUSE_NS = 20 * MILLISECOND;
+/** While repeated reads return nothing new, the pause between them grows to this share of the wait. */
+const REREAD_PAUSE_SHARE = 1 / 8;
 /** The number of dequeues sent to each node per round, until the queue is empty. */
 const DEQUEUES_PER_ROUND = 4;
 const KEYS_PER_RETRY_BATCH = 256;
@@ -355,12 +357,18 @@ export class LostWriteProber {
   /** @param settledNs - returns the time after which no missing write is expected to appear */
   async #awaitConvergence(settledNs: () => number, options: ExtraFinalReadOptions): Promise<void> {
     const { clock, convergeNs, signal } = options;
+    const startNs = clock.now();
+    const choosePauseNs = (): number => {
+      const waitedNs = clock.now() - Math.max(startNs, this.#advancedNs);
+      const leftNs = settledNs() + convergeNs - clock.now();
+      return Math.max(REREAD_PAUSE_NS, Math.min(Math.ceil(waitedNs * REREAD_PAUSE_SHARE), leftNs));
+    };
     await this.#updateMissingWrites(options);
     while (this.#missing.size > 0 && !signal.aborted) {
       const all = [...this.#missing.values()];
       const unfinished = all.filter(({ rounds }) => rounds < FINAL_READ_ROUNDS_MIN);
       const batch = unfinished.length > 0 ? unfinished.slice(0, KEYS_PER_READ_BATCH) : all;
-      if (batch.length >= unfinished.length) await clock.sleep(REREAD_PAUSE_NS, signal);
+      if (batch.length >= unfinished.length) await clock.sleep(choosePauseNs(), signal);
       const beganNs = clock.now();
       for (const each of batch) each.rounds++;
       const reads = batch.map(({ read }) => read);
