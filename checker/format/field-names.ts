@@ -7,6 +7,7 @@ import { statesSuccess } from './event-type-aliases.ts';
 import {
   areClientsSequential,
   hasValueInRows,
+  holdsLaterTimes,
   holdsOutcomes,
   isBareCompletion,
   isInvocationWord,
@@ -75,6 +76,8 @@ export class FieldNameResolver {
   #columns: readonly (SampledColumn & { readonly spellings: readonly string[] })[] = [];
   /** The time units given by field name suffixes, as in `start_ms`. */
   readonly units: Map<FieldName, TimeUnit> = new Map();
+  /** Notes on the doubtful matches. */
+  readonly remarks: string[] = [];
 
   constructor(mapping: Mapping = {}) {
     this.#mapping = mapping;
@@ -117,6 +120,7 @@ export class FieldNameResolver {
     if (this.#hasTransactions) this.#matchAliases('success', 'commit');
     this.#matchFallbackAliases();
     this.#matchDuration();
+    this.#matchAliases('end', 'ret', (column) => this.#isEndBesideCall(column));
     this.#reassignProcessColumn();
     for (const { name } of columns) if (!this.#known.has(name)) this.#known.set(name, undefined);
     this.#columns = [];
@@ -235,6 +239,22 @@ export class FieldNameResolver {
         return hasValues && !hasValueInRows(this.#samplesOf('value'), rows);
       });
     }
+  }
+
+  /** In most files, `ret` is a result or an error code. */
+  #isEndBesideCall({ name, samples }: SampledColumn): boolean {
+    const [start = '', reads] = [this.#sources.get('start'), this.#findRows(NULLARY_FUNCTIONS)];
+    const isEnd =
+      !this.#taken.has('duration') &&
+      matchesAlias(start, 'call') &&
+      (['value', 'output'] as const).some((ours) => hasValueInRows(this.#samplesOf(ours), reads)) &&
+      holdsLaterTimes(samples, this.#samplesOf('start'));
+    if (isEnd)
+      this.remarks.push(
+        `${name} is read as the end of the operation that began at ${start}; if it is not, pass ` +
+          `--mapping FILE with ${JSON.stringify({ ignore: [name] })}`,
+      );
+    return isEnd;
   }
 
   /** A duration matters only to whole operations with one time. */

@@ -117,7 +117,7 @@ export class OperationInterpreter implements EntryInterpreter {
     this.#names = typeof fields === 'function' ? fields : () => names;
     this.#isNativeFormat = fields === 'own';
     const source = typeof fields === 'function' ? 'renamed' : fields;
-    this.#translation = new EntryNameTranslator(mapping, source, this.#names);
+    this.#translation = new EntryNameTranslator(options, source, this.#names);
     this.ledger = new FieldLedger(mapping);
     this.joiner = new FieldJoiner(options, (ours) => this.#translation.sourceOf(ours));
     if (mapping !== undefined && changesResults(mapping))
@@ -138,6 +138,7 @@ export class OperationInterpreter implements EntryInterpreter {
     const { hasAmbiguousPairs } = this.#probe;
     const findings = { hasDetectedPairs: isDetected, hasAmbiguousPairs, keyField };
     return [
+      ...(this.#names()?.remarks ?? []),
       ...this.instants.remarks,
       ...(this.#durations?.remarks ?? []),
       ...this.counts.describeAssumptions(findings),
@@ -190,7 +191,8 @@ export class OperationInterpreter implements EntryInterpreter {
   /** Whether a fast reader may take the value and the times of an entry as they are. */
   get hasUnwrappedValues(): boolean {
     const { isIndependent, hasCompletionsOnly } = this.#shape;
-    const isRewritten = this.#durations !== undefined || this.#translation.hasTaggedOperations;
+    const { hasTaggedOperations, hasObjectSteps } = this.#translation;
+    const isRewritten = this.#durations !== undefined || hasTaggedOperations || hasObjectSteps;
     return !isIndependent && !hasCompletionsOnly && !isRewritten;
   }
 

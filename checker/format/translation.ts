@@ -11,6 +11,7 @@ import {
 import { isQuery, KV_FUNCTION_BY_COMMAND, NULLARY_FUNCTIONS } from './functions.ts';
 import { createIgnoreTest, getByPath, lookUpMapping, type Mapping } from './mapping.ts';
 import { normalizeName } from './normalize-name.ts';
+import type { OperationParseOptions } from './parse-options.ts';
 import { parseKeyValueTuple } from './shape.ts';
 import { parseBoolean } from './csv/booleans.ts';
 import {
@@ -23,6 +24,7 @@ import {
 import { isFieldPopulated, isObject, isTransactionEntry } from './entry-fields.ts';
 import type { DroppedField } from './entries.ts';
 import { inferNestedFields, UnmappedMemberFinder } from './fields/nested.ts';
+import { convertObjectSteps } from './fields/object-steps.ts';
 import { TaggedOperations } from './fields/tagged-operations.ts';
 import { findDurationAnchor, markAsInterval, type DurationAnchor } from './durations.ts';
 import { isNonEmpty, toSampledColumns } from './fields/sample.ts';
@@ -83,17 +85,21 @@ export class EntryNameTranslator {
   #tagged: TaggedOperations | undefined;
   /** Set if each entry has one time and a duration. */
   durationAnchor: DurationAnchor | undefined;
+  /** Whether an entry had steps in the form of objects. */
+  hasObjectSteps = false;
+  readonly #mayBeTransactional: boolean;
 
   /**
    * @param source - as `InterpreterOptions.fields`; `renamed` if the entries already have Gong's field names
    * @param names - returns the resolver of the file's field names; undefined for `exact`
    */
   constructor(
-    mapping: Mapping = {},
+    { mapping = {}, isTransactional = false }: OperationParseOptions,
     source: 'exact' | 'own' | 'fields' | 'renamed',
     names: () => FieldNameResolver | undefined,
   ) {
     this.#mapping = mapping;
+    this.#mayBeTransactional = isTransactional !== false;
     this.#names =
       source === 'renamed' ? new FieldNameResolver({ fields: IDENTITY_FIELDS }) : names();
     this.#fileNames = names;
@@ -285,6 +291,7 @@ export class EntryNameTranslator {
     }
     if (this.durationAnchor !== undefined) markAsInterval(fields, this.durationAnchor);
     for (const ours of this.#ignored) this.#dropField(fields, ours, dropped);
+    if (this.#mayBeTransactional) this.#convertObjectSteps(fields);
     const { f, applied } = fields;
     const isOutcomeStated = this.#translateOutcome(fields);
     if (typeof f === 'string') fields['f'] = this.#translateFunction(f);
@@ -302,6 +309,18 @@ export class EntryNameTranslator {
     }
     const isTypeFinal = isOutcomeStated && (entry['type'] === 'ok' || this.#isFieldMapped('type'));
     return { fields, dropped, isOutcomeStated, isTypeFinal };
+  }
+
+  /** Under the name of another function, such a list may be the value of a register. */
+  #convertObjectSteps(fields: Record<string, Json>): void {
+    const { f = 'txn' } = fields;
+    if (typeof f !== 'string' || this.#translateFunction(f) !== 'txn') return;
+    for (const ours of ['value', 'input', 'output']) {
+      const steps = convertObjectSteps(fields[ours]);
+      if (steps === undefined) continue;
+      fields[ours] = steps;
+      this.hasObjectSteps = true;
+    }
   }
 
   #dropField(fields: Record<string, Json>, ours: FieldName, dropped: DroppedField[]): void {

@@ -48,6 +48,21 @@ export function hasValueInRows(samples: readonly Json[], rows: readonly number[]
   return rows.some((row) => isFieldPopulated(samples[row]) && samples[row] !== '0');
 }
 
+/** Whether there are samples, and each is a number or a date that is at least the time in its row. */
+export function holdsLaterTimes(samples: readonly Json[], times: readonly Json[]): boolean {
+  const isLater = (sample: Json, time: Json = null): boolean =>
+    typeof sample !== 'object' &&
+    typeof sample !== 'boolean' &&
+    typeof time !== 'object' &&
+    (Number.isNaN(Number(time))
+      ? Date.parse(String(sample)) >= Date.parse(String(time))
+      : Number(sample) >= Number(time));
+  return (
+    samples.some(isNonEmpty) &&
+    samples.every((sample, row) => !isNonEmpty(sample) || isLater(sample, times[row]))
+  );
+}
+
 /** Whether each of these clients has at most one pending operation at a time. */
 export function areClientsSequential(clients: readonly Json[], types: readonly Json[]): boolean {
   const busy = new Set<Json>();
