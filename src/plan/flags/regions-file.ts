@@ -7,7 +7,10 @@ import { readTextFile } from '../../results/text-file.ts';
 
 export const ROUND_TRIP_FORM = 'a duration with a unit, either 0ms or from 1ms to 10s';
 
+const ROUND_TRIP_NS_MAX = 10 * SECOND;
 const LISTED_REGIONS_MAX = 10;
+/** Measurements of the two directions differ a little. A larger difference suggests a typing error. */
+const DIRECTION_RATIO_MAX = 1.5;
 const REGION_NAME = z
   .string()
   .regex(/^[^\p{C}\p{Zl}\p{Zp}]{1,60}$/u, 'expected a name of 1 to 60 printable characters');
@@ -22,12 +25,14 @@ export interface Regions {
   /** The regions of the nodes that the file places itself. */
   readonly placedNodes: ReadonlyMap<string, string>;
   readonly roundTripNs: (a: string, b: string) => number;
+  /** How the times differ from those in the file. */
+  readonly adjustments: readonly string[];
 }
 
 /** Returns undefined unless the text is `ROUND_TRIP_FORM`. Timers cannot produce shorter times. */
 export function parseRoundTrip(text: string): number | undefined {
   const ns = parseDuration(text) ?? NaN;
-  return ns === 0 || (ns >= MILLISECOND && ns <= 10 * SECOND) ? ns : undefined;
+  return ns === 0 || (ns >= MILLISECOND && ns <= ROUND_TRIP_NS_MAX) ? ns : undefined;
 }
 
 /**
@@ -68,28 +73,42 @@ function parseRegions(document: unknown, serverNodes: readonly string[]): Region
     const known = [...serverNodes, 'n1', 'n2'].join(', ');
     throw new Error(`nodes.${node}: the nodes are named ${known} and so on`);
   }
-  const times = parseTimes(names, rtt);
+  const times = new Map<string, number>();
+  const adjustments = new Set<string>();
+  for (const [pair, [there, back]] of parseTimes(names, rtt)) {
+    const meanNs = Math.round((there + back) / 2);
+    const ns = meanNs < MILLISECOND ? Math.round(meanNs / MILLISECOND) * MILLISECOND : meanNs;
+    if (there !== back) adjustments.add('means of both directions');
+    if (ns !== meanNs) adjustments.add('times below 1 ms rounded');
+    times.set(pair, ns);
+  }
   return {
     names: regions,
     placedNodes: new Map(Object.entries(nodes)),
     roundTripNs: (a, b) => times.get(pairKey(a, b)) ?? 0,
+    adjustments: [...adjustments],
   };
 }
 
+/** Returns the times of both directions for each pair. */
 function parseTimes(
   names: ReadonlySet<string>,
   rows: z.infer<typeof FILE_SCHEMA>['rtt'],
-): ReadonlyMap<string, number> {
-  const times = new Map<string, number>();
+): ReadonlyMap<string, readonly [number, number]> {
+  const times = new Map<string, readonly [number, number]>();
   for (const [a, row] of Object.entries(rows)) {
     for (const [b, text] of Object.entries(row)) {
       const location = `rtt.${a}.${b}`;
       for (const region of [a, b]) requireRegion(names, region, location);
-      const ns = typeof text === 'string' ? parseRoundTrip(text) : undefined;
-      if (ns === undefined) throw new Error(`${location}: expected ${ROUND_TRIP_FORM}`);
-      if ((times.get(pairKey(a, b)) ?? ns) !== ns)
-        throw new Error(`${location} differs from rtt.${b}.${a}, which is the same round trip`);
-      times.set(pairKey(a, b), ns);
+      const ns = typeof text === 'string' ? parseDuration(text) : undefined;
+      if (ns === undefined || ns > ROUND_TRIP_NS_MAX)
+        throw new Error(`${location}: expected a duration with a unit, of at most 10s`);
+      const [other = ns] = times.get(pairKey(a, b)) ?? [];
+      if (Math.max(ns, other) > DIRECTION_RATIO_MAX * Math.min(ns, other) + MILLISECOND)
+        throw new Error(
+          `${location} differs too much from rtt.${b}.${a}, which is the same round trip`,
+        );
+      times.set(pairKey(a, b), [other, ns]);
     }
   }
   for (const a of names) {

@@ -41,6 +41,14 @@ test('nodes take the regions in turn unless the file places them', async () => {
   );
 });
 
+test('a measured matrix is averaged and rounded, and the plan says so', async () => {
+  const us = { us: '0.4ms', zürich: '80.2ms' };
+  const rtt = saveFile({ ...REGIONS, rtt: { us, zürich: { us: '80.9ms', zürich: '700us' } } });
+  expect((await configure({ rtt, spares: '1' })).roundTrips?.description).toBe(
+    'us to zürich 80.55 ms, within zürich 1 ms (n1 n3 in us, n2 n4 in zürich; times below 1 ms rounded; means of both directions)',
+  );
+});
+
 test.each(['utf8', 'utf16le'] as const)('a %s file may have a BOM and CRLF', async (encoding) => {
   const text = `\uFEFF${JSON.stringify(REGIONS, null, 2).replaceAll('\n', '\r\n')}`;
   const { roundTrips } = await configure({ rtt: saveFile(Buffer.from(text, encoding)) });
@@ -51,7 +59,9 @@ test.each([
   [{ rtt: {} }, 'lacks the time between us and zürich'],
   [{ rtt: { us: { zürich: 80 } } }, 'rtt.us.zürich: expected a duration'],
   [{ rtt: { us: { eu: '1ms' } } }, 'eu is not one of the regions'],
-  [{ rtt: { us: { zürich: '1ms' }, zürich: { us: '2ms' } } }, 'differs from'],
+  [{ rtt: { us: { zürich: '80ms' }, zürich: { us: '800ms' } } }, 'differs too much from'],
+  [{ rtt: { us: { zürich: '11s' } } }, 'at most 10s'],
+  [{ rtt: { us: { zürich: '-1ms' } } }, 'expected a duration'],
   [{ regions: ['us', 'us'] }, 'appears twice'],
   [{ regions: ['a\nb'] }, 'printable'],
   [{ nodes: { node1: 'us' } }, 'nodes.node1'],

@@ -90,7 +90,7 @@ function parseUniformTime(text: string, nodes: readonly NodeId[]): RoundTrips {
 
 /** The nodes of each group take the regions in turn, so the size of one group moves no other node. */
 function placeInRegions(
-  { names, placedNodes, roundTripNs }: Regions,
+  { names, placedNodes, roundTripNs, adjustments }: Regions,
   groups: readonly (readonly NodeId[])[],
 ): RoundTrips {
   const regions = new Map(
@@ -109,7 +109,7 @@ function placeInRegions(
   const places = used.map(([region, nodes]) => `${nodes.join(' ')} in ${region}`);
   return {
     links: listLinks(groups.flat(), ({ from, to }) => roundTripNs(regionOf(from), regionOf(to))),
-    description: `${times.join(', ')} (${places.join(', ')})`,
+    description: `${times.join(', ')} (${[places.join(', '), ...adjustments].join('; ')})`,
   };
 }
 
