@@ -186,7 +186,9 @@ export function summarizeWithEntries(results: BenchMeasurements): readonly Measu
       name: operation + group.name.slice(group.operation.length),
       repetitions: parts.map((all) => all.find((one) => one.operation === operation)),
     }));
-    return [group, ...entries].map(summarizeGroup);
+    // The requested rate applies to the whole load, so an entry has no limit of its own.
+    const limit = findCommonLimit(group);
+    return [group, ...entries].map((one) => ({ ...summarizeGroup(one), limit }));
   });
 }
 

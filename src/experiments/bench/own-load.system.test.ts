@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { summarizeWithEntries } from '../../analysis/statistics/bench-summary.ts';
 import type { LoadMeasurement } from '../../analysis/statistics/load-measurement.ts';
 import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
@@ -115,6 +116,8 @@ test('an HTTP API gets only the requests of the user, in their shares, and no re
     body: expect.stringMatching(/^\{"id":\d,"name":"[\w-]{20}","note":"a [\w-]{20}"\}$/),
   });
   expect(stored).toMatch(/^\| add, connections 16, 2000\/s +\| +\d+ \|/m);
+  const limits = summarizeWithEntries(result).map(({ limit }) => limit);
+  expect(limits).toEqual(Array(6).fill(limits[0]));
   expect(stored).toContain('env:API_TOKEN');
   expect(stored).not.toContain(SECRET);
   expect(stored).not.toMatch(/are linearizable|canary clients (?:are|were)/);
