@@ -1,4 +1,4 @@
-import { createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
@@ -65,6 +65,20 @@ test('disposing of a port reservation releases it', async () => {
   await claimed[Symbol.asyncDispose]();
   expect(await isOurs()).toBe(false);
 });
+
+test.runIf(process.platform === 'linux')(
+  'a port has a listener only while a socket listens, not while its connections linger',
+  async () => {
+    await using claimed = await claimPorts(1);
+    const [port = 0] = claimed.ports;
+    const server = createServer((socket) => socket.end()).listen(port, HOST);
+    await once(server, 'listening');
+    await once(connect(port, HOST).resume(), 'close');
+    expect(await hasListener(port)).toBe(true);
+    await once(server.close(), 'close');
+    expect(await hasListener(port)).toBe(false);
+  },
+);
 
 test.runIf(process.platform === 'linux')(
   'the process that listens on a port is found through /proc',
