@@ -54,7 +54,7 @@ export function groupsIsolatingNodes(
   return [...alone.map((node) => [node]), ...(rest.length === 0 ? [] : [rest])];
 }
 
-interface IntegerFieldBounds {
+interface FieldBounds {
   readonly name: string;
   readonly min: number;
   readonly max: number;
@@ -65,11 +65,7 @@ interface IntegerFieldBounds {
  *
  * @throws UserError (`usage`, GONG-E133) if the field is missing, not an integer or out of range
  */
-export function readInteger(
-  kind: string,
-  value: FaultParameters,
-  field: IntegerFieldBounds,
-): number {
+export function readInteger(kind: string, value: FaultParameters, field: FieldBounds): number {
   const { name, min, max } = field;
   const found = getField(value, name);
   if (typeof found === 'number' && Number.isInteger(found) && found >= min && found <= max) {
@@ -81,6 +77,26 @@ export function readInteger(
     why: `"${name}" must be an integer${unit} from ${min} to ${max}`,
     example: `"${name}":${Math.min(max, Math.max(min, exampleValue))}`,
   });
+}
+
+/** @throws UserError (`usage`, GONG-E133) if the field is missing, not a number or out of range */
+export function readNumber(
+  kind: string,
+  value: FaultParameters,
+  { name, min, max }: FieldBounds,
+): number {
+  const found = getField(value, name);
+  if (typeof found === 'number' && found >= min && found <= max) return found;
+  const why = `"${name}" must be a number from ${min} to ${max}`;
+  throw invalidValueError('GONG-E133', kind, { value, why, example: `"${name}":${max}` });
+}
+
+/** Returns the fault with these fields in its value. */
+export function withFields(
+  fault: ResolvedFault,
+  fields: Readonly<Record<string, number>>,
+): ResolvedFault {
+  return { ...fault, value: Object.assign({}, fault.value, fields) };
 }
 
 /**

@@ -7,6 +7,7 @@ import { cpu } from './cpu.ts';
 import { crashPoint } from './crash-point.ts';
 import { CUSTOM_FAULT_SHAPE } from './custom.ts';
 import { damage } from './damage.ts';
+import { directedLinksCut } from './directed-links.ts';
 import { disk } from './disk.ts';
 import { exec } from './exec.ts';
 import { flap } from './flap.ts';
@@ -15,6 +16,7 @@ import { loss } from './loss.ts';
 import { membership } from './membership.ts';
 import { memory } from './memory.ts';
 import { duplicate, reorder } from './messages.ts';
+import { noise } from './noise.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { power } from './power.ts';
@@ -31,7 +33,7 @@ import { wipe } from './wipe.ts';
  */
 export const nemeses: ReadonlyMap<string, Nemesis> = new Map(
   [partition, disk, power, crashPoint, damage, clock, cpu, memory, kill, pause, slow, reset]
-    .concat([loss, bandwidth, rolling, exec, wipe, membership, transfer, flap])
+    .concat([noise, loss, bandwidth, rolling, exec, wipe, membership, transfer, flap])
     .concat([duplicate, reorder])
     .map((nemesis) => [nemesis.kind, nemesis]),
 );
@@ -54,6 +56,6 @@ export const evidence: ReadonlyMap<string, EvidenceRequirement> = new Map(
     .flatMap((nemesis) => [...nemesis.shapes, nemesis.buildShapeFromName?.('') ?? []].flat())
     .concat(CUSTOM_FAULT_SHAPE)
     .flatMap((shape) => shape.evidence)
-    .concat(servicesCut, roleTrafficDelayed)
+    .concat(servicesCut, roleTrafficDelayed, directedLinksCut)
     .map((one) => [one.name, one]),
 );

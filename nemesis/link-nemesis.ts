@@ -5,6 +5,7 @@ import type { Link } from '../src/contracts/names.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
+import { buildDirectedShape, DIRECTED_SHAPES_HINT } from './directed-links.ts';
 import { checkVictimsHadLoad, UNUSED_LINKS_NOTE } from './evidence.ts';
 import {
   type FaultParameters,
@@ -20,7 +21,7 @@ interface LinkNemesisDefinition<T> extends Pick<
   'kind' | 'requires' | 'effects' | 'about' | 'band' | 'withDelay'
 > {
   readonly evidence: EvidenceRequirement;
-  /** Replaces `evidence` for the links to a role, which need not affect any client. */
+  /** Replaces `evidence` for the links to a role and for directed links, which need not affect any client. */
   readonly roleEvidence?: EvidenceRequirement;
   /** Draws the fields of the fault's value other than its links. */
   readonly draw: (random: SeededRandomGenerator) => Readonly<Record<string, number>>;
@@ -50,8 +51,10 @@ export function makeLinkDegradingNemesis<T>(definition: LinkNemesisDefinition<T>
       }),
     }),
     ...(roleEvidence && {
-      parseShape: (name) => buildRoleLinkShape(name, roleEvidence, draw),
-      shapeHint: `${kind}:from=ROLE affects the links of a node to a role, or to the clients`,
+      parseShape: (name) =>
+        buildRoleLinkShape(name, roleEvidence, draw) ??
+        buildDirectedShape(name, roleEvidence, draw),
+      shapeHint: `${DIRECTED_SHAPES_HINT}; ${kind}:from=ROLE affects the links of a node to a role, or to the clients`,
     }),
     async inject(cluster, { value }, shape, clock) {
       const control = defined(cluster.links, `the ${kind} fault requires link control`);

@@ -9,6 +9,7 @@ import { defined } from '../src/lib/assert.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { leavesMajorityOfEachRole } from '../src/lib/roles.ts';
 import { cutOffSide, linksCut } from './cut-evidence.ts';
+import { buildDirectedShape, DIRECTED_SHAPES_HINT, directedLinksCut } from './directed-links.ts';
 import { election } from './evidence.ts';
 import {
   groupsIsolatingNodes,
@@ -190,8 +191,12 @@ export const partition: Nemesis = {
   about: 'cuts links between nodes; clients still reach every node',
   band: { label: 'partition', light: '#b45309', dark: '#fbbf24' },
   shapes: [...ISOLATING_PARTITIONS.map(makeIsolatingShape), ...PARTIAL_PARTITIONS],
-  parseShape: (name) => buildRoleLinkShape(name, servicesCut),
-  shapeHint: 'partition:from=ROLE cuts a node off from a role, or from the clients',
+  parseShape(name) {
+    const directed = buildDirectedShape(name, directedLinksCut);
+    if (directed === undefined) return buildRoleLinkShape(name, servicesCut);
+    return { ...directed, countsAs: ONE_WAY_PARTITION };
+  },
+  shapeHint: `${DIRECTED_SHAPES_HINT}; partition:from=ROLE cuts a node off from a role, or from the clients`,
   async inject(cluster, { value }) {
     const control = defined(cluster.links, 'the partition fault requires link control');
     return control.cut(readClusterLinks(cluster, partition.kind, value));

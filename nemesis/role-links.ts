@@ -1,9 +1,10 @@
 /** The faults on the links between nodes and a role: a server, a Compose service or Gong's clients. */
 import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
-import { nodeId } from '../src/contracts/names.ts';
+import { type NodeId, nodeId } from '../src/contracts/names.ts';
 import type { ClusterView, NemesisShape } from '../src/contracts/nemesis.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import { CLIENTS_ROLE, OTHER_NODES, parseRoleName, selectServingNodes } from '../src/lib/roles.ts';
+import { preferActive } from './active-links.ts';
 import { linksCut } from './cut-evidence.ts';
 import { readAffectedLinks } from './fault-value.ts';
 import { excludeNodes, makeVictimSelectionShapes } from './node-shapes.ts';
@@ -67,7 +68,9 @@ export function buildRoleLinkShape(
     ...(selection === 'all' && { nodesMin: 1 }),
     ...(named.has(CLIENTS_ROLE) && { effects: ['disturbs-clients'] }),
     resolve(view, random) {
-      const voters = listCandidates(view, named);
+      const candidates = listCandidates(view, named);
+      const isFree = selection === 'one' && !hasOtherNodes && !named.has(CLIENTS_ROLE);
+      const voters = isFree ? preferUsersOfRoles(candidates, named, view) : candidates;
       return voters.length === 0 ? undefined : found.resolve({ ...view, voters }, random);
     },
   };
@@ -76,4 +79,19 @@ export function buildRoleLinkShape(
 function listCandidates({ voters, roles }: ClusterView, named: ReadonlySet<string>) {
   const others = voters.filter((node) => !named.has(roles?.[node]?.name ?? ''));
   return named.has(CLIENTS_ROLE) ? selectServingNodes(others, roles) : others;
+}
+
+/** A fault between a node and a role with which it exchanges nothing would have no effect. */
+function preferUsersOfRoles(
+  candidates: readonly NodeId[],
+  named: ReadonlySet<string>,
+  view: ClusterView,
+): readonly NodeId[] {
+  const ends = view.nodes.filter((node) => named.has(view.roles?.[node]?.name ?? ''));
+  const linksOf = (node: NodeId) =>
+    ends.flatMap((end) => [
+      { from: node, to: end },
+      { from: end, to: node },
+    ]);
+  return preferActive(candidates, linksOf, view);
 }

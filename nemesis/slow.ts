@@ -3,7 +3,7 @@ import type { EvidenceRequirement } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
 import { mayGoUnnoticedByClients } from './evidence.ts';
-import { type FaultParameters, readInteger } from './fault-value.ts';
+import { type FaultParameters, readInteger, withFields } from './fault-value.ts';
 import { makeLinkDegradingNemesis } from './link-nemesis.ts';
 
 /** A delayed round trip stays below a one-second election timeout, so it deposes no leader. */
@@ -44,7 +44,7 @@ export const roleTrafficDelayed: EvidenceRequirement = {
   describeMissing: ({ links, victims }) =>
     (links?.delayedBytes ?? 0) > 0
       ? undefined
-      : `expected traffic to be delayed on the links, but there was none: ${victims.join(', ')} may use this role rarely: use a longer --fault-duration, or name another role`,
+      : `expected traffic to be delayed on the links, but there was none: ${victims.join(', ')} may use these links rarely: use a longer --fault-duration, or name another role or link`,
 };
 
 /**
@@ -64,10 +64,7 @@ export const slow: Nemesis = makeLinkDegradingNemesis({
     const jitterMs = random.integer(Math.floor(delayMs / 10), Math.floor(delayMs / 2));
     return { delayNs: delayMs * MILLISECOND, jitterNs: jitterMs * MILLISECOND };
   },
-  withDelay(fault, delayNs) {
-    const jitterNs = Math.floor(delayNs / 2);
-    return { ...fault, value: Object.assign({}, fault.value, { delayNs, jitterNs }) };
-  },
+  withDelay: (fault, delayNs) => withFields(fault, { delayNs, jitterNs: Math.floor(delayNs / 2) }),
   read: readLinkDelay,
   apply: (control, links, delay) => control.delayTraffic(links, delay),
 });

@@ -93,6 +93,8 @@ function createRoleLinkControl(
       inject(links, { type: 'lose-responses', everyNs }, (own) =>
         between.loseResponses?.(own, everyNs),
       ),
+    addNoise: (links, noise) =>
+      inject(links, { type: 'noise', noise }, (own) => between.addNoise?.(own, noise)),
     async reset(links) {
       const { ofClients, ofNodes } = split(links);
       const own = Number(await clients.handleRequest({ type: 'reset', links: ofClients }));

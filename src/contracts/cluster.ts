@@ -47,6 +47,14 @@ export interface LinkDelay {
   readonly jitterNs: number;
 }
 
+/** The strength of `LinkControl.addNoise`. */
+export interface LinkNoise {
+  /** The chance that a chunk starts a hold or a reset of its connection. */
+  readonly probability: number;
+  readonly holdNsMax: number;
+  readonly seed: string;
+}
+
 /** The cumulative traffic counters of a link since the cluster started. */
 export interface LinkTraffic {
   readonly forwardedBytes: number;
@@ -60,6 +68,9 @@ export interface LinkTraffic {
   readonly resets: number;
   /** The number of responses that `loseResponses` withheld. Absent without link proxies. */
   readonly lostResponses?: number;
+  /** The holds and the resets that `addNoise` started. Absent without link proxies. */
+  readonly noiseHolds?: number;
+  readonly noiseResets?: number;
   /** The number of packets that `dropPackets` dropped. Absent if the cluster cannot drop packets. */
   readonly lostPackets?: number;
   /** The bytes that `throttle` queued. Absent if the cluster cannot throttle. */
@@ -98,6 +109,13 @@ export interface LinkControl {
    * proxies.
    */
   loseResponses?(links: readonly Link[], everyNs: number): Promise<AsyncDisposable>;
+  /**
+   * Until disposal, each chunk in either direction may hold its direction of its connection, or reset
+   * that connection before or after its delivery. Each side receives a prefix of the bytes of the
+   * other, and no reset crosses a cut. Overlapping faults draw independently, and disposal ends the
+   * holds of its own fault. Absent without link proxies.
+   */
+  addNoise?(links: readonly Link[], noise: LinkNoise): Promise<AsyncDisposable>;
   /**
    * Drops packets on the links in both directions until disposal. TCP retransmits them, so data is
    * delayed but not lost. Overlapping faults drop independently. Absent if the cluster has no

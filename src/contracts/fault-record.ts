@@ -60,6 +60,9 @@ export interface LinkEvidence {
   readonly resets?: number;
   /** The responses that were withheld after the delivery of their requests. Absent if none was. */
   readonly lostResponses?: number;
+  /** The holds and the resets of single connections that noise started. Absent if it started none. */
+  readonly noiseHolds?: number;
+  readonly noiseResets?: number;
   /** The number of connections opened since the fault took effect. */
   readonly connections?: number;
   /** Only between Maelstrom nodes: the messages that were delivered twice, or were overtaken. */

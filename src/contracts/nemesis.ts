@@ -92,6 +92,8 @@ export interface PlannedFault {
   readonly onlyReads?: boolean;
   /** Replaces the delay that the shape draws. See `Nemesis.withDelay`. */
   readonly delayNs?: number;
+  /** Replaces the probability that the shape draws. See `Nemesis.withProbability`. */
+  readonly probability?: number;
   /** For a shape with `isAtSite`: its place. By default, the fault chooses an untested one. */
   readonly point?: StoragePoint;
   /** For such a shape: the formatted points that earlier runs have tested. */
@@ -136,6 +138,8 @@ export interface ClusterView {
   readonly lagging?: readonly NodeId[];
   /** For a fault that may overlap others: the victims of the active partitions. */
   readonly isolated?: readonly NodeId[];
+  /** Returns about when the link last forwarded bytes; undefined if it is not known to have. */
+  readonly lastTrafficNs?: (link: Link) => number | undefined;
 }
 
 /** A fault whose victims have been chosen. */
@@ -165,6 +169,11 @@ export interface Nemesis {
   readonly requires: Capability;
   /** The effects of all shapes. `listEffects` adds the implied ones. */
   readonly effects: readonly FaultEffect[];
+  /**
+   * The kinds that together can do all that this kind does. A store that survives them survives this
+   * kind, and an excuse for one of them applies to it.
+   */
+  readonly combines?: readonly string[];
   /** A one-line description for `gong nemeses`. */
   readonly about: string;
   readonly band: ChartBandStyle;
@@ -195,8 +204,10 @@ export interface Nemesis {
   absorbExit?(node: NodeId): boolean;
   /** Throws if the fault's value is invalid. Links are validated separately. */
   validateFault?(fault: ResolvedFault): void;
-  /** Returns the fault with this mean delay. Absent if the fault has no delay. */
+  /** Returns the fault with this mean delay or longest hold. Absent if the fault has no delay. */
   withDelay?(fault: ResolvedFault, delayNs: number): ResolvedFault;
+  /** Returns the fault with this chance for each chunk. Absent if the fault draws no such chance. */
+  withProbability?(fault: ResolvedFault, probability: number): ResolvedFault;
   /** Returns the nodes that the fault's value refers to. */
   referencedNodes?(fault: ResolvedFault): readonly NodeId[];
   /** Returns the links that the fault affects, so that the harness can monitor their traffic. */
@@ -226,6 +237,8 @@ export interface NemesisShape {
   readonly isAtSite?: boolean;
   /** True if only a cluster with link proxies can inject the shape. */
   readonly needsLinkProxies?: boolean;
+  /** True if the shape selects links in one direction, by ends that a cluster may lack. */
+  readonly isDirected?: boolean;
   /** True if the fault strikes while the cluster starts, so that a run can have only one. */
   readonly isBeforeLoad?: boolean;
   /** The `kind:shape` that also stands for this shape in `survives`, weaknesses and `--expect`. */

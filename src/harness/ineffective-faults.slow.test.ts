@@ -33,6 +33,7 @@ const bypassLinks: Change = ({ links }) => ({
     delayTraffic: async () => HEALED,
     dropPackets: async () => HEALED,
     throttle: async () => HEALED,
+    addNoise: async () => HEALED,
     resetEvery: async () => HEALED,
     disturbMessages: async () => HEALED,
     traffic: async () => ({
@@ -156,6 +157,7 @@ const INEFFECTIVE_FAULTS: Readonly<Record<string, IneffectiveFault>> = {
   partition: { shape: 'one', sabotage: bypassLinks, gate: 'fault-1-cut-off-side' },
   slow: { shape: 'follower', sabotage: bypassLinks, gate: 'fault-1-slowed' },
   reset: { shape: 'one', sabotage: bypassLinks, gate: 'fault-1-connections-reset' },
+  noise: { shape: 'all', sabotage: bypassLinks, gate: 'fault-1-connections-disturbed' },
   loss: { shape: 'one', sabotage: bypassLinks, gate: 'fault-1-packets-lost' },
   bandwidth: { shape: 'one', sabotage: bypassLinks, gate: 'fault-1-bandwidth-spent' },
   flap: { shape: 'one', sabotage: bypassLinks, gate: 'fault-1-links-flapped' },

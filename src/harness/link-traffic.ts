@@ -1,6 +1,6 @@
 import type { Clock } from '../contracts/clock.ts';
 import type { LinkControl } from '../contracts/cluster.ts';
-import type { NodeId } from '../contracts/names.ts';
+import type { Link, NodeId } from '../contracts/names.ts';
 import { MILLISECOND } from '../lib/duration.ts';
 import type { ClusterEvent } from '../results/cluster-log.ts';
 
@@ -13,6 +13,20 @@ export interface LinkTrafficContext {
   readonly nodes: readonly NodeId[];
   readonly links: Pick<LinkControl, 'traffic'>;
   readonly record: (event: ClusterEvent) => void;
+}
+
+/** Remembers when each link last forwarded bytes, so that faults can avoid idle links. */
+export class LinkActivity {
+  readonly #usedNs = new Map<string, number>();
+
+  observe(event: ClusterEvent): void {
+    if (event.type !== 'traffic') return;
+    for (const { from, to } of event.links) this.#usedNs.set(`${from}->${to}`, event.time);
+  }
+
+  lastTrafficNs({ from, to }: Link): number | undefined {
+    return this.#usedNs.get(`${from}->${to}`);
+  }
 }
 
 /** Records the bytes that each link forwards, until `signal` aborts. */

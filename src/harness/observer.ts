@@ -72,6 +72,7 @@ export interface ClusterStatusPollerOptions {
   /** Returns the process id of a node that Gong started. */
   readonly pidOf: (node: NodeId) => number | undefined;
   readonly onProbe: (sample: ProbeSample) => void;
+  readonly lastTrafficNs?: ClusterView['lastTrafficNs'];
   readonly damageOf?: ((node: NodeId) => DamageState | undefined) | undefined;
 }
 
@@ -168,7 +169,14 @@ export class ClusterStatusPoller {
   }
 
   view(): ClusterView {
-    const { nodes, hasLeader = true, first, roles, onlyFollowersDial } = this.#options;
+    const {
+      nodes,
+      hasLeader = true,
+      first,
+      roles,
+      onlyFollowersDial,
+      lastTrafficNs,
+    } = this.#options;
     return {
       nodes,
       voters: this.#voters,
@@ -177,6 +185,7 @@ export class ClusterStatusPoller {
       lagging: this.laggingVoters(),
       ...(first && { first }),
       ...(roles && { roles }),
+      ...(lastTrafficNs && { lastTrafficNs }),
       ...(onlyFollowersDial === true && { onlyFollowersDial }),
     };
   }

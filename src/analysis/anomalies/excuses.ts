@@ -1,3 +1,4 @@
+import { nemeses } from '../../../nemesis/index.ts';
 import { allowsLoss, type Permission } from '../../contracts/allowance.ts';
 import { ANOMALY_KINDS, type AnomalyKind, type Weakness } from '../../contracts/anomaly.ts';
 import type { FaultIdentity } from '../../contracts/fault-record.ts';
@@ -44,11 +45,12 @@ export function wasFaultInjected(
   faults: readonly FaultDescription[],
 ): boolean {
   if (wanted === undefined) return true;
-  return faults.some(({ kind, shape, effects, countsAs = kind }) =>
-    [kind, `${kind}:${shape}`, countsAs, countsAs.replace(/:.*/, ''), ...effects].some((name) =>
-      wanted.includes(name),
-    ),
-  );
+  return faults.some(({ kind, shape, effects, countsAs = kind }) => {
+    const kinds = [kind, ...(nemeses.get(kind)?.combines ?? [])];
+    const shapes = kinds.map((one) => `${one}:${shape}`);
+    const names = [...kinds, ...shapes, countsAs, countsAs.replace(/:.*/, ''), ...effects];
+    return names.some((name) => wanted.includes(name));
+  });
 }
 
 /** An `--expect` entry, a weakness or a `weaker` promise. */

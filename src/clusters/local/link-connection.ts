@@ -1,5 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import type { LinkFaultState } from './link-gate.ts';
+import type { NoiseSource } from './link-noise.ts';
 import { DelayedSocketForwarder } from './link-pipe.ts';
 
 /** The peer address of the link's destination node. */
@@ -40,7 +41,9 @@ export class LinkConnection {
     this.#target = options.target;
     this.#onGone = options.onGone;
     down.setNoDelay(true);
-    this.#requestPipe = new DelayedSocketForwarder(down, this.#gate, this.#gate.forth);
+    this.#requestPipe = new DelayedSocketForwarder(down, this.#gate, this.#gate.forth, {
+      reset: () => this.#break(),
+    });
     this.#watchSocketClose(down);
     if (this.#gate.isOpen) this.#connectToTarget();
   }
@@ -73,6 +76,12 @@ export class LinkConnection {
     if (this.#isBroken && this.#gate.isOpen) this.#resetAfterDelay();
   }
 
+  /** Called when a noise fault is removed from the link. */
+  endHolds(source: NoiseSource): void {
+    this.#requestPipe.endHold(source);
+    this.#responsePipe?.endHold(source);
+  }
+
   /**
    * Resets both sides, or defers the reset until the heal if the link is cut.
    *
@@ -80,17 +89,21 @@ export class LinkConnection {
    */
   resetOrDefer(): boolean {
     const wasBroken = this.#isBroken;
-    this.#isBroken = true;
     this.#isResetRequested ||= !wasBroken;
-    if (this.#gate.isOpen) this.#closeBothSides();
+    this.#break();
     return this.#gate.isOpen && !wasBroken;
   }
 
   /** Resets both sides, even if the link is cut. */
   destroy(): void {
     this.#stopTimers();
-    this.#client.resetAndDestroy();
-    this.#server?.resetAndDestroy();
+    resetSocket(this.#client);
+    if (this.#server !== undefined) resetSocket(this.#server);
+  }
+
+  #break(): void {
+    this.#isBroken = true;
+    if (this.#gate.isOpen) this.#closeBothSides();
   }
 
   /** Propagates a broken connection to both sides. */
@@ -103,8 +116,8 @@ export class LinkConnection {
   #connectToTarget(): void {
     const up = connect({ ...this.#target, allowHalfOpen: true, noDelay: true });
     this.#server = up;
-    const intercept = this.#watchResponses(up);
-    this.#responsePipe = new DelayedSocketForwarder(up, this.#gate, this.#gate.back, intercept);
+    const owner = { reset: () => this.#break(), loses: this.#watchResponses(up) };
+    this.#responsePipe = new DelayedSocketForwarder(up, this.#gate, this.#gate.back, owner);
     this.#responsePipe.attachSink(this.#client);
     this.#watchSocketClose(up);
     // Attach only now: a connecting socket would buffer bytes that a cut could not hold back.
@@ -125,12 +138,7 @@ export class LinkConnection {
       if (this.#gate.losesResponses && bytesWritten > answeredBytes) firstChunks.add(chunk);
       answeredBytes = bytesWritten;
     });
-    return (chunk) => {
-      if (!firstChunks.delete(chunk) || !this.#gate.takeResponse()) return false;
-      this.#isBroken = true;
-      this.destroy();
-      return true;
-    };
+    return (chunk) => firstChunks.delete(chunk) && this.#gate.takeResponse();
   }
 
   #watchSocketClose(socket: Socket): void {
@@ -181,4 +189,11 @@ export class LinkConnection {
       ? this.#requestPipe.sourceHasEnded && this.#responsePipe.sinkWasEnded
       : this.#responsePipe.sourceHasEnded && this.#requestPipe.sinkWasEnded;
   }
+}
+
+/** While a FIN is being sent, Node.js fails to reset the socket and leaves it open for ever. */
+function resetSocket(socket: Socket): void {
+  if (socket.writableEnded && !socket.writableFinished)
+    socket.once('finish', () => socket.resetAndDestroy());
+  else socket.resetAndDestroy();
 }

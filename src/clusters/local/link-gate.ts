@@ -1,6 +1,7 @@
 import type { LinkDelay, LinkTraffic } from '../../contracts/cluster.ts';
 import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
+import type { NoiseAction, NoiseSource } from './link-noise.ts';
 
 /** The counters that a proxy can measure. Only the kernel sees packets. */
 type TrafficCounterName = Exclude<keyof LinkTraffic, 'lostPackets' | `${string}Messages`>;
@@ -31,6 +32,7 @@ export class LinkFaultState {
   readonly #throttles = new Set<Throttle>();
   /** The `performance.now()` time from which each loss takes its next response. */
   readonly #responseLosses = new Map<ResponseLoss, number>();
+  readonly #noiseSources = new Set<NoiseSource>();
   /** The directions to the destination node and back. */
   readonly forth: LinkDirectionState = { freeMs: 0 };
   readonly back: LinkDirectionState = { freeMs: 0 };
@@ -42,6 +44,8 @@ export class LinkFaultState {
     connections: 0,
     resets: 0,
     lostResponses: 0,
+    noiseHolds: 0,
+    noiseResets: 0,
   };
 
   readonly #baseDelayNs: number;
@@ -142,6 +146,25 @@ export class LinkFaultState {
     this.#responseLosses.set(loss, nowMs + loss.everyNs / MILLISECOND);
     this.#counters.lostResponses += 1;
     return true;
+  }
+
+  addNoise(source: NoiseSource): void {
+    this.#noiseSources.add(source);
+  }
+
+  removeNoise(source: NoiseSource): void {
+    this.#noiseSources.delete(source);
+  }
+
+  /** Returns and counts the action for a chunk that is due. The oldest fault that acts decides. */
+  drawNoise(): NoiseAction | undefined {
+    for (const source of this.#noiseSources) {
+      const action = source.draw();
+      if (action === undefined) continue;
+      this.#counters[action.type === 'hold' ? 'noiseHolds' : 'noiseResets'] += 1;
+      return action;
+    }
+    return undefined;
   }
 
   addToCounter(counter: TrafficCounterName, amount: number): void {

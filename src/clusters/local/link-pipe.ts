@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import type { LinkDirectionState, LinkFaultState } from './link-gate.ts';
+import type { NoiseAction, NoiseSource } from './link-noise.ts';
 
 /** The amount that one direction of a connection buffers before it stops reading. */
 const PENDING_BYTES_MAX = 64 * 1024;
@@ -15,6 +16,21 @@ interface DueTimes {
   faultMs: number;
 }
 
+interface DrawnNoise {
+  readonly action: NoiseAction | undefined;
+  readonly drawnMs: number;
+}
+
+const NO_NOISE: DrawnNoise = { action: undefined, drawnMs: 0 };
+
+/** The connection to which a forwarder belongs. */
+interface ForwarderOwner {
+  /** Resets both sides, as soon as the link is open. */
+  readonly reset: () => void;
+  /** Called when a chunk is due. Returns true if the connection is to be reset instead. */
+  readonly loses?: (chunk: Buffer) => boolean;
+}
+
 /**
  * One direction of a connection. Data is buffered until the link is open and its delay has passed,
  * then forwarded in order with one write at a time. So when a cut starts, at most one chunk (64
@@ -24,7 +40,7 @@ export class DelayedSocketForwarder {
   readonly #source: Socket;
   readonly #gate: LinkFaultState;
   readonly #lane: LinkDirectionState;
-  readonly #intercept: ((chunk: Buffer) => boolean) | undefined;
+  readonly #owner: ForwarderOwner;
   readonly #pending: Buffer[] = [];
   /** One entry for each pending chunk, and a last one for the FIN. */
   readonly #due: DueTimes[] = [];
@@ -35,17 +51,18 @@ export class DelayedSocketForwarder {
   #sinkWasEnded = false;
   /** True if the next chunk had to wait for bandwidth. */
   #hasQueued = false;
+  /** The noise of the next chunk. Each chunk draws once, when it is first due. */
+  #noise: DrawnNoise | undefined;
   /** Pending while the next chunk is not yet due. */
   #timer: NodeJS.Timeout | undefined;
 
-  /** @param intercept - called when a chunk is due; returns true if it has reset the connection */
   constructor(
     source: Socket,
     gate: LinkFaultState,
     lane: LinkDirectionState,
-    intercept?: (chunk: Buffer) => boolean,
+    owner: ForwarderOwner,
   ) {
-    this.#intercept = intercept;
+    this.#owner = owner;
     this.#source = source;
     this.#gate = gate;
     this.#lane = lane;
@@ -91,9 +108,15 @@ export class DelayedSocketForwarder {
   rescheduleDelivery(): void {
     const dueMsMax = this.#gate.latestDeliveryTimeMs();
     for (const due of this.#due) due.faultMs = Math.min(due.faultMs, dueMsMax);
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
-    this.forwardDueData();
+    this.#forwardNow();
+  }
+
+  /** Called when a noise fault is removed. */
+  endHold(source: NoiseSource): void {
+    const { action } = this.#noise ?? {};
+    if (action?.type !== 'hold' || action.source !== source) return;
+    this.#noise = NO_NOISE;
+    this.#forwardNow();
   }
 
   cancelTimer(): void {
@@ -114,9 +137,15 @@ export class DelayedSocketForwarder {
       sink.end();
       return;
     }
-    if (this.#intercept?.(next) === true) return;
+    const { action, drawnMs } = (this.#noise ??= this.#drawNoise());
+    if (action?.type === 'hold' && !this.#isDueElseSchedule(drawnMs + action.holdMs)) return;
+    if (action?.type === 'reset-before' || this.#owner.loses?.(next) === true) {
+      this.#owner.reset();
+      return;
+    }
     const packet = this.#dequeueWithinBandwidth(next);
     if (packet === undefined) return;
+    const isLast = action?.type === 'reset-after' && packet === next;
     this.#isWriting = true;
     this.#pendingBytes -= packet.length;
     this.#gate.addToCounter('forwardedBytes', packet.length);
@@ -124,9 +153,22 @@ export class DelayedSocketForwarder {
     sink.write(packet, (error) => {
       this.#isWriting = false;
       // An error also closes the sink, and the connection's close handler deals with it.
-      if (!error) this.forwardDueData();
+      if (error) return;
+      if (isLast) this.#owner.reset();
+      else this.forwardDueData();
     });
     if (!this.#isFull && this.#source.isPaused()) this.#source.resume();
+  }
+
+  #forwardNow(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.forwardDueData();
+  }
+
+  #drawNoise(): DrawnNoise {
+    const action = this.#gate.drawNoise();
+    return action === undefined ? NO_NOISE : { action, drawnMs: performance.now() };
   }
 
   #addDueTimes(): void {
@@ -151,6 +193,7 @@ export class DelayedSocketForwarder {
     if (isEntireChunk) {
       this.#pending.shift();
       this.#due.shift();
+      this.#noise = undefined;
     } else {
       this.#pending[0] = next.subarray(PACKET_BYTES);
     }

@@ -28,6 +28,8 @@ test('a link forwards data and half-closes in both directions, and counts the by
     forwardedBytes: 22,
     heldBytes: 0,
     lostResponses: 0,
+    noiseHolds: 0,
+    noiseResets: 0,
     delayedBytes: 0,
     throttledBytes: 0,
     connections: 1,

@@ -3,6 +3,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import type { LinkDelay, LinkTraffic } from '../../contracts/cluster.ts';
 import { LinkConnection, type LinkTarget } from './link-connection.ts';
 import { LinkFaultState, type ResponseLoss, type Throttle } from './link-gate.ts';
+import type { NoiseSource } from './link-noise.ts';
 import { HOST, type LinkSpec } from './protocol.ts';
 
 /**
@@ -96,6 +97,16 @@ export class LinkProxy implements AsyncDisposable {
 
   removeResponseLoss(loss: ResponseLoss): void {
     this.#gate.removeResponseLoss(loss);
+  }
+
+  /** See `LinkControl.addNoise`. */
+  addNoise(source: NoiseSource): void {
+    this.#gate.addNoise(source);
+  }
+
+  removeNoise(source: NoiseSource): void {
+    this.#gate.removeNoise(source);
+    for (const connection of this.#connections) connection.endHolds(source);
   }
 
   /** Resets all connections and returns their number. On a cut link, this waits for the heal. */

@@ -3,6 +3,7 @@ import type { Link } from '../../contracts/names.ts';
 import { assert, assertNever, defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { LinkSocksProxy } from './link-dialer.ts';
+import { NoiseSource } from './link-noise.ts';
 import { LinkProxy } from './link-proxy.ts';
 import type {
   SocksProxySpec,
@@ -29,6 +30,7 @@ export class LinkProxyManager implements AsyncDisposable {
       case 'throttle':
       case 'reset-every':
       case 'lose-responses':
+      case 'noise':
         this.inject(request.fault, request.links, request);
         return null;
       case 'heal':
@@ -128,6 +130,15 @@ function applyFault(proxies: readonly LinkProxy[], fault: LinkFault): () => void
       const loss = { everyNs: fault.everyNs };
       for (const proxy of proxies) proxy.addResponseLoss(loss);
       return () => proxies.forEach((proxy) => proxy.removeResponseLoss(loss));
+    }
+    case 'noise': {
+      // Each link has its own generator, so that its draws do not depend on the other links.
+      const heals = proxies.map((proxy, i) => {
+        const source = new NoiseSource({ ...fault.noise, seed: `${fault.noise.seed}/${i}` });
+        proxy.addNoise(source);
+        return () => proxy.removeNoise(source);
+      });
+      return () => heals.forEach((heal) => heal());
     }
     default:
       return assertNever(fault);

@@ -98,6 +98,7 @@ export class LocalCluster implements Cluster {
         this.#injectLinkFault(links, { type: 'reset-every', everyNs }),
       loseResponses: (links, everyNs) =>
         this.#injectLinkFault(links, { type: 'lose-responses', everyNs }),
+      addNoise: (links, noise) => this.#injectLinkFault(links, { type: 'noise', noise }),
       throttle: (links, bytesPerSecond) =>
         this.#injectLinkFault(links, { type: 'throttle', bytesPerSecond }),
       healAll: async () => {

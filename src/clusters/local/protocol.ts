@@ -1,4 +1,4 @@
-import type { LinkDelay, LinkTraffic } from '../../contracts/cluster.ts';
+import type { LinkDelay, LinkNoise, LinkTraffic } from '../../contracts/cluster.ts';
 import type { Link, NodeId } from '../../contracts/names.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import type { ClockRequest, ClockResponse } from '../clock/protocol.ts';
@@ -29,6 +29,7 @@ export interface SocksProxySpec {
 export type LinkFault =
   | { readonly type: 'cut' }
   | { readonly type: 'slow'; readonly delay: LinkDelay }
+  | { readonly type: 'noise'; readonly noise: LinkNoise }
   | { readonly type: 'throttle'; readonly bytesPerSecond: number }
   | { readonly type: 'reset-every' | 'lose-responses'; readonly everyNs: number };
 

@@ -70,6 +70,7 @@ async function executeRequest(request: SupervisorRequest): Promise<SupervisorRes
     case 'reset':
     case 'reset-every':
     case 'lose-responses':
+    case 'noise':
     case 'heal':
     case 'heal-all':
     case 'traffic':

@@ -32,6 +32,8 @@ class MessageLink {
     connections: 0,
     resets: 0,
     lostResponses: 0,
+    noiseHolds: 0,
+    noiseResets: 0,
     lostPackets: 0,
     duplicatedMessages: 0,
     reorderedMessages: 0,

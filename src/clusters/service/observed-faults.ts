@@ -18,6 +18,7 @@ export function observeFaults(
     'reset',
     'resetEvery',
     'loseResponses',
+    'addNoise',
     'dropPackets',
     'throttle',
   ] as const;

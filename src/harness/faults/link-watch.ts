@@ -41,6 +41,8 @@ export class LinkTrafficWatcher {
     const total = (of: (i: number) => number, isIncluded: (link: Link) => boolean = () => true) =>
       this.#links.reduce((sum, link, i) => (isIncluded(link) ? sum + of(i) : sum), 0);
     const lostResponses = total(since(this.#before, 'lostResponses'));
+    const noiseHolds = total(since(this.#before, 'noiseHolds'));
+    const noiseResets = total(since(this.#before, 'noiseResets'));
     return {
       links: this.#links.length,
       forwardedBytes: total(forwarded),
@@ -61,6 +63,7 @@ export class LinkTrafficWatcher {
       throttledBytes: total(since(this.#before, 'throttledBytes')),
       resets: total(since(this.#before, 'resets')),
       ...(lostResponses > 0 && { lostResponses }),
+      ...(noiseHolds + noiseResets > 0 && { noiseHolds, noiseResets }),
       connections: total(since(this.#before, 'connections')),
       ...(this.#control.disturbMessages && {
         duplicatedMessages: total(since(this.#before, 'duplicatedMessages')),

@@ -38,6 +38,7 @@ import { FINAL_RECOVERY_NS } from './plan.ts';
 import { PreventedOverlaps } from './prevented-overlaps.ts';
 import { waitForRestoration } from './restoration.ts';
 import { findShape } from './selection.ts';
+import { applyStrength } from './strength.ts';
 import { FaultTriggers } from './triggers.ts';
 import { chooseVictims, waitLimitNs } from './victims.ts';
 
@@ -504,8 +505,7 @@ export class NemesisRunner {
   ): Promise<void> {
     const { clock, log, recordEvent, cluster, onStateAtRisk } = options;
     const { planned, fault, nemesis, shape, effects } = step;
-    const delayed = planned.delayNs && nemesis.withDelay?.(chosen.resolved, planned.delayNs);
-    const hit = delayed ? { ...chosen, resolved: delayed } : chosen;
+    const hit = { ...chosen, resolved: applyStrength(nemesis, chosen.resolved, planned) };
     const { victims, value } = hit.resolved;
     const identity = pickFaultIdentityFields(step);
     log({ time: clock.now(), type: 'inject', ...identity, victims, value });

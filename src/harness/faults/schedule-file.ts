@@ -74,6 +74,7 @@ const FAULT_SCHEMA = z.object({
   untilWrites: z.int({ error: 'expected an integer of at least 1' }).min(1).optional(),
   onlyReads: BOOLEAN_SCHEMA.optional(),
   delay: durationSchema(1).optional(),
+  probability: z.number({ error: 'expected a number, such as 0.05' }).optional(),
   site: NON_EMPTY_STRING_SCHEMA.optional(),
   moment: z.enum(SITE_MOMENTS, { error: `expected ${SITE_MOMENTS.join(' or ')}` }).optional(),
   testedPoints: z
@@ -143,8 +144,9 @@ export function toSchedule(injected: readonly InjectedFault[], how: ConversionOp
     const fault = { kind, shape, atNs, durationNs, onlyReads, seed };
     const { hitsLeader, needsLeader } = (victims === 'by-shape' && lookUpShape?.(fault)) || {};
     if (!hitsLeader && !needsLeader) return { ...fault, victims: record.victims, value };
-    const { delayNs } = isJsonObject(value) ? value : {};
-    if (typeof delayNs === 'number') return { ...fault, delayNs };
+    const { delayNs, probability } = isJsonObject(value) ? value : {};
+    if (typeof delayNs === 'number')
+      return { ...fault, delayNs, ...(typeof probability === 'number' && { probability }) };
     return atSite(withRecovery(fault, record), findSiteHit(record) ?? point);
   };
   const faults = victims === 'planned' ? plan.flatMap(fromPlan) : injected.map(fromRecord);
@@ -174,9 +176,9 @@ export function serializeSchedule({ faults, isExact, hasQuietTime }: Schedule): 
       wait,
       after,
     };
-    const { testedPoints, recovery } = fault;
+    const { testedPoints, recovery, probability } = fault;
     const target = { seed, provocation, recovery, testedPoints, nodes: fault.victims, value };
-    return { kind, shape, ...fault.point, at, duration, delay, ...when, ...target };
+    return { kind, shape, ...fault.point, at, duration, delay, probability, ...when, ...target };
   });
   const timing = { ...(isExact && { timing: 'exact' }), ...(hasQuietTime && { hasQuietTime }) };
   return { schema: 1, ...timing, faults: entries };

@@ -16,6 +16,7 @@ import { computeReachability } from './open-paths.ts';
 import { FINAL_RECOVERY_NS } from './plan.ts';
 import { invalidScheduleError, readScheduleFile, type ScheduledFault } from './schedule-file.ts';
 import { findShape, suggestSupportedCluster, faultUsageError } from './selection.ts';
+import { applyStrength, type FaultStrength } from './strength.ts';
 
 export interface ScheduleLoadOptions {
   /** The path of a run directory, one of its files, a plan, or a hand-written schedule. */
@@ -117,7 +118,7 @@ function planScheduledFault(
   const known = requireShape(fault, nemesis);
   const seed = fault.seed ?? `${request.seed}/schedule/${position}`;
   const resolved = resolveScheduledVictims(fault, { nemesis, shape: known, seed }, request.nodes);
-  const delay = readDelay(fault, { nemesis, shape: known, seed }, request.nodes);
+  const strength = readStrength(fault, { nemesis, shape: known, seed }, request.nodes);
   const planned = {
     kind,
     shape,
@@ -125,7 +126,7 @@ function planScheduledFault(
     durationNs,
     seed,
     ...(word !== undefined && { word }),
-    ...delay,
+    ...strength,
     ...readSiteFields(fault, known),
   };
   if (resolved !== undefined) return { ...planned, resolved };
@@ -170,19 +171,26 @@ function readSiteFields(
   };
 }
 
-function readDelay(
-  { location, kind, delayNs }: ScheduledFault,
+function readStrength(
+  { location, kind, delayNs, probability }: ScheduledFault,
   { nemesis, shape, seed }: NemesisShapeAndSeed,
   nodes: readonly NodeId[],
-): Pick<PlannedFault, 'delayNs'> {
-  if (delayNs === undefined) return {};
-  const victims = nodes.slice(0, 1);
-  const value = shape.valueForVictims?.(victims, nodes, makeRandom(seed)) ?? null;
-  const example = nemesis.withDelay?.({ victims, leader: undefined, value }, delayNs);
-  if (example === undefined)
+): FaultStrength {
+  if (delayNs === undefined && probability === undefined) return {};
+  if (delayNs !== undefined && nemesis.withDelay === undefined)
     throw invalidScheduleError(`${location}.delay`, `${kind} has no delay`);
+  if (probability !== undefined && nemesis.withProbability === undefined)
+    throw invalidScheduleError(`${location}.probability`, `${kind} has no probability`);
+  const strength = {
+    ...(delayNs !== undefined && { delayNs }),
+    ...(probability !== undefined && { probability }),
+  };
+  // The nemesis checks the limits in an example. A directed link needs two victims.
+  const victims = nodes.slice(0, 2);
+  const value = shape.valueForVictims?.(victims, nodes, makeRandom(seed)) ?? null;
+  const example = applyStrength(nemesis, { victims, leader: undefined, value }, strength);
   readAffectedLinks(nemesis, example, location);
-  return { delayNs };
+  return strength;
 }
 
 function requireNemesis({ kind, location }: ScheduledFault, request: ScheduleLoadOptions): Nemesis {

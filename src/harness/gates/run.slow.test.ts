@@ -168,6 +168,8 @@ const MISSING_EVIDENCE_CASES: Readonly<Record<string, readonly [string, Nemesis]
   'connections-reset': ['reset:one', inert('reset')],
   'responses-lost': ['reset:response', inert('reset')],
   'connections-broken': ['reset:mixed', inert('reset')],
+  'connections-disturbed': ['noise:all', inert('noise')],
+  'directed-links-cut': ['partition:link', inert('partition')],
   'links-flapped': ['flap:one', inert('flap')],
   'hook-output': ['exec:./cut.sh', byScript],
   'members-changed': ['membership:remove', fakeAdminNemesis('membership', { asked: ['n1', 'n2'] })],

@@ -32,7 +32,7 @@ interface LinkFaultInterval {
   readonly links: readonly Link[];
   readonly delayNs: number;
   /** The traffic counter that the fault increases if it drops or throttles data. */
-  readonly counts?: 'lostPackets' | 'throttledBytes' | undefined;
+  readonly counts?: 'lostPackets' | 'throttledBytes' | 'noiseHolds' | undefined;
   readonly fromNs: number;
   toNs: number;
 }
@@ -150,6 +150,7 @@ export class FakeStore {
     delayTraffic: async (links, { delayNs }) => this.#injectLinkFault(links, delayNs),
     dropPackets: async (links) => this.#injectLinkFault(links, 0, 'lostPackets'),
     throttle: async (links) => this.#injectLinkFault(links, 0, 'throttledBytes'),
+    addNoise: async (links) => this.#injectLinkFault(links, 0, 'noiseHolds'),
     reset: async (links) => this.#resets.push(...links),
     resetEvery: async (links, everyNs) => {
       const ended = new AbortController();
@@ -180,6 +181,7 @@ export class FakeStore {
         delayedBytes: Math.floor(lasted(false) / 1_000),
         lostPackets: Math.floor(lasted(false, 'lostPackets') / 1_000),
         throttledBytes: Math.floor(lasted(false, 'throttledBytes') / 1_000),
+        noiseHolds: Math.floor(lasted(false, 'noiseHolds') / 1_000),
         connections: 1 + resets,
         resets,
       };

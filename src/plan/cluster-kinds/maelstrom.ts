@@ -31,7 +31,10 @@ export const MAELSTROM_SUMMARY: ClusterKindSummary = {
     'storage',
     'clocks',
   ]),
-  unsupportedFaults: new Map([['reset', 'Maelstrom nodes have no connections']]),
+  unsupportedFaults: new Map([
+    ['reset', 'Maelstrom nodes have no connections'],
+    ['noise', 'Maelstrom nodes have no connections'],
+  ]),
 };
 
 export function createMaelstromKind(options: MaelstromOptions): ClusterKind {

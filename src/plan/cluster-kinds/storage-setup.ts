@@ -63,7 +63,7 @@ export function listFaultsAsUnsupported(
 export const FAULTS_OF_LINK_PROXIES: readonly (readonly [string, string])[] =
   listFaultsAsUnsupported(
     (_, { needsLinkProxies }) => needsLinkProxies === true,
-    'Gong loses responses only in the link proxies of --cluster local',
+    'Gong disturbs single connections only in the link proxies of --cluster local',
   );
 
 /** Returns the faults that this machine cannot inject, because the filter or the tracer does not work here. */

@@ -1,4 +1,5 @@
 import { kill } from '../../../nemesis/kill.ts';
+import { noise } from '../../../nemesis/noise.ts';
 import { partition } from '../../../nemesis/partition.ts';
 import { pause } from '../../../nemesis/pause.ts';
 import { reset } from '../../../nemesis/reset.ts';
@@ -13,6 +14,7 @@ import { listBackendRoles } from '../../lib/roles.ts';
 const LINK_SHAPES: ReadonlyMap<string, readonly string[]> = new Map([
   [partition.kind, ['from=', 'all-from=']],
   [slow.kind, ['from=', 'all-from=']],
+  [noise.kind, ['from=', 'all-from=']],
   [reset.kind, ['from=', 'response-from=', 'all-response-from=']],
 ]);
 

@@ -116,7 +116,16 @@ export function listSurvivedFaults(plan: FaultContext): readonly string[] {
       )
       .map(({ shape }) => `${kind}:${shape}`);
   });
-  return [...new Set([...survives, ...implied, ...listMilderLinkFaults(plan, survives)])];
+  const all = [...new Set([...survives, ...implied, ...listMilderLinkFaults(plan, survives)])];
+  return [...all, ...listCombinedFaults(plan, all)];
+}
+
+/** See `Nemesis.combines`. */
+function listCombinedFaults({ system }: FaultContext, survives: readonly string[]): string[] {
+  return [...nemeses.values()]
+    .filter(({ combines }) => combines?.every((kind) => survives.includes(kind)) === true)
+    .map(({ kind }) => kind)
+    .filter((kind) => !namesKind(survives, kind) && !system.unsupportedFaults.has(kind));
 }
 
 /** See `NemesisShape.impliesKind`. */
@@ -162,7 +171,7 @@ export function findDelayKind(
   drawable: readonly DrawableFault[],
   named: string | undefined,
 ): string | undefined {
-  const kind = nemeses.values().find((one) => one.withDelay !== undefined)?.kind ?? '';
+  const { kind } = slow;
   if (drawable.some((one) => one.kind === kind && !one.isRestricted)) return kind;
   if (named !== undefined || !drawable.some(isPartition) || isWeakUnderPartitions(plan))
     return undefined;

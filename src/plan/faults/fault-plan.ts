@@ -5,6 +5,7 @@ import { assignNodesToSteps, spreadVersionSteps } from '../../../nemesis/version
 import { needsOf } from '../../analysis/checks/table.ts';
 import { nameNodes } from '../../clusters/launch-request.ts';
 import type { UpgradeVersionPair } from '../../contracts/machine.ts';
+import type { NodeId } from '../../contracts/names.ts';
 import type { Nemesis, PlannedFault } from '../../contracts/nemesis.ts';
 import {
   AUDITED_RECOVERY_NS,
@@ -35,6 +36,7 @@ import {
   adaptShapesToTarget,
   dropUnsupportedShapes,
   isOneWayCut,
+  requireKnownLinks,
   requireKnownRoles,
   requireSupportedFault,
 } from './usable-faults.ts';
@@ -63,6 +65,8 @@ export function planRunFaults(
   const nemeses = new Map(loaded.nemeses).set(clock.kind, clock);
   const planned = listPlannedFaults(inputs, system, nemeses, workloads);
   requireKnownRoles(system, planned);
+  requireKnownLinks(system, listNodes(system), planned);
+  if (planned.some(isOneWayCut)) requireSupportedFault(system, ONE_WAY_PARTITION);
   return {
     ...loaded,
     nemeses,
@@ -70,6 +74,10 @@ export function planRunFaults(
     scripts: listFaultScripts(planned, nemeses),
     versions: parseVersionFlags(inputs.flags, { ...system, plan: planned }),
   };
+}
+
+function listNodes({ clusterKind, nodes, spares, target }: SystemUnderTest): readonly NodeId[] {
+  return clusterKind.nameNodes?.(nodes) ?? nameNodes(nodes + spares, target.servers);
 }
 
 function listPlannedFaults(
@@ -82,8 +90,7 @@ function listPlannedFaults(
   const { capabilities, spares, target } = run;
   const compatible = adaptShapesToTarget(target, known, nemesis);
   const intervalNs = parseDurationFlag('--nemesis-interval', nemesisInterval);
-  const nodes =
-    run.clusterKind.nameNodes?.(run.nodes) ?? nameNodes(run.nodes + spares, target.servers);
+  const nodes = listNodes(run);
   const members = nodes.slice(0, run.nodes);
   const eventual = workloads.find(({ workload }) => needsOf(workload).allowsLag === true);
   const endsWithFault = eventual !== undefined;
@@ -125,7 +132,6 @@ function listPlannedFaults(
     ...(hasAudit(flags) && { recoveryNs: AUDITED_RECOVERY_NS }),
   });
   for (const { kind, shape } of plan) requireSupportedFault(run, `${kind}:${shape}`);
-  if (plan.some(isOneWayCut)) requireSupportedFault(run, ONE_WAY_PARTITION);
   return assignNodesToSteps(planFirstStart(plan, members), nodes);
 }
 

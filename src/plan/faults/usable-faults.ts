@@ -3,10 +3,12 @@ import { flap } from '../../../nemesis/flap.ts';
 import { lookUpShape } from '../../../nemesis/index.ts';
 import { ONE_WAY_PARTITION, partition } from '../../../nemesis/partition.ts';
 import { hasOneWayLink } from '../../clusters/packets/packet-filter.ts';
+import type { NodeId } from '../../contracts/names.ts';
 import type { Nemesis, NemesisShape, PlannedFault } from '../../contracts/nemesis.ts';
 import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { CLIENTS_ROLE, parseRoleName } from '../../lib/roles.ts';
+import { makeRandom } from '../../lib/prng.ts';
+import { assignRoles, CLIENTS_ROLE, parseRoleName } from '../../lib/roles.ts';
 import type { ClusterKind } from '../cluster-kinds/kind.ts';
 import type { SystemUnderTest } from '../system.ts';
 import { adaptShapesToBackends } from './backend-shapes.ts';
@@ -16,7 +18,8 @@ type NemesesByKind = ReadonlyMap<string, Nemesis>;
 
 /** A schedule file can list the links of one direction under any shape. */
 export function isOneWayCut({ kind, shape, resolved }: PlannedFault): boolean {
-  if (`${kind}:${shape}` === ONE_WAY_PARTITION) return true;
+  const names = [`${kind}:${shape}`, lookUpShape({ kind, shape })?.countsAs];
+  if (names.includes(ONE_WAY_PARTITION)) return true;
   const nemesis = [partition, flap].find((one) => one.kind === kind);
   return resolved !== undefined && hasOneWayLink(nemesis?.links?.(resolved) ?? []);
 }
@@ -121,6 +124,28 @@ export function requireKnownRoles(
   }
 }
 
+/** @throws UserError (`usage`, GONG-E023) if a directed shape selects no link between these nodes */
+export function requireKnownLinks(
+  { target, nodes: count, spares }: Pick<SystemUnderTest, 'target' | 'nodes' | 'spares'>,
+  nodes: readonly NodeId[],
+  faults: readonly Pick<PlannedFault, 'kind' | 'shape'>[],
+): void {
+  const roles = assignRoles(target.roles, { nodes, spares: nodes.slice(count, count + spares) });
+  const view = { nodes, voters: nodes.slice(0, count), leader: undefined, ...(roles && { roles }) };
+  const unknown = faults.find((fault) => {
+    const shape = lookUpShape(fault);
+    return shape?.isDirected === true && shape.resolve(view, makeRandom(0)) === undefined;
+  });
+  if (unknown === undefined) return;
+  const ends = [...nodes, ...(target.roles ?? []).map(({ name }) => name)];
+  throw usageError({
+    code: 'GONG-E023',
+    what: `${unknown.kind}:${unknown.shape} selects no link`,
+    why: `a link joins two different nodes, and the possible ends are ${ends.join(', ')} and *`,
+    fix: 'correct the ends, or increase --nodes',
+  });
+}
+
 function unsupportedLinkError(spec: string, why: string, fix: string): Error {
   return usageError({ code: 'GONG-E024', what: `this cluster does not support ${spec}`, why, fix });
 }
@@ -142,7 +167,11 @@ function requireLinkProxies(spec: string, { sharesAddress = false }: ClusterKind
   const { needsLinkProxies = false, serviceRoles = [] } = lookUpShape({ kind, shape }) ?? {};
   if (!needsLinkProxies || sharesAddress || serviceRoles.every((one) => one === CLIENTS_ROLE))
     return;
-  throw unsupportedLinkError(spec, 'only a link proxy sees responses', 'pass --cluster local');
+  throw unsupportedLinkError(
+    spec,
+    'only a link proxy sees the data of a connection',
+    'pass --cluster local',
+  );
 }
 
 /** @param services - undefined without a Compose file */
