@@ -1,16 +1,21 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { loadScheduleAsFaultPlan } from '../src/harness/faults/schedule.ts';
+import { findShape } from '../src/harness/faults/selection.ts';
 import { systemClock } from '../src/harness/system-clock.ts';
 import { launchLocalCluster } from '../src/clusters/local/launch.ts';
 import type { LocalCluster } from '../src/clusters/local/local-cluster.ts';
 import type { FakeStatus } from '../src/clusters/local/testdata/fake-node.ts';
 import { fakeTarget } from '../src/clusters/local/testdata/fake-target.ts';
 import type { Link, NodeId } from '../src/contracts/names.ts';
+import { ScratchProject } from '../src/dev/testing/scratch-project.ts';
 import { defined } from '../src/lib/assert.ts';
+import { SECOND } from '../src/lib/duration.ts';
 import { makeRandom } from '../src/lib/prng.ts';
 import { readAffectedLinks } from './fault-value.ts';
+import { nemeses } from './index.ts';
 import { partition } from './partition.ts';
 
 // The timeout is generous so that a busy machine does not fail the test.
@@ -180,7 +185,7 @@ async function tryShape(
   seed: string,
 ): Promise<Connectivity> {
   const { nodes } = cluster;
-  const shape = partition.shapes.find((one) => one.shape === shapeName);
+  const shape = findShape(partition, shapeName);
   const resolved = shape?.resolve({ nodes, voters: nodes, leader: nodes[1] }, makeRandom(seed));
   const fault = defined(resolved, `${shapeName} of ${nodes.length} nodes`);
   const pairs = nodes.flatMap((from) =>
@@ -248,4 +253,27 @@ test('a one-way partition cuts outgoing or incoming traffic, depending on the se
     counts.add(reached.get(defined(victims[0], 'the fault has a victim'))?.length);
   }
   expect(counts).toEqual(new Set([1, 3]));
+});
+
+test('a schedule cuts one directed link, or the links of one sender or receiver', async () => {
+  const cluster = await launch(3);
+  const { nodes } = cluster;
+  using project = new ScratchProject();
+  const path = join(project.root, 'faults.json');
+  const faults = ['link=n3->n1', 'sender=n2', 'receiver=n2'].map((shape, i) => {
+    return { kind: 'partition', shape, at: `${i}s`, duration: '50ms' };
+  });
+  writeFileSync(path, JSON.stringify({ schema: 1, faults }));
+  const run = { nemeses, nodes, seed: '1', durationNs: 10 * SECOND };
+  const plan = loadScheduleAsFaultPlan({ ...run, path, capabilities: new Set(['links']) });
+  const blocked: string[][] = [];
+  for (const { shape, seed } of plan) {
+    const { reached } = await tryShape(cluster, shape, seed);
+    blocked.push(
+      nodes.flatMap((from) =>
+        nodes.filter((to) => !reached.get(from)?.includes(to)).map((to) => textOf({ from, to })),
+      ),
+    );
+  }
+  expect(blocked).toEqual([['n3->n1'], ['n2->n1', 'n2->n3'], ['n1->n2', 'n3->n2']]);
 });

@@ -56,3 +56,15 @@ test.each([
   });
   expect(excusing).toEqual(expected);
 });
+
+test('noise activates the excuses for resets and for delays, but not the other way round', () => {
+  const listExcusing = (kind: string): readonly string[] => {
+    const fault = { kind, shape: 'all', effects: lookUpEffects({ kind, shape: 'all' }) };
+    const names = 'noise reset slow:all slow:one slows-links resets-connections partition';
+    return names.split(' ').filter((name) => wasFaultInjected([name], [fault]));
+  };
+  expect(listExcusing('noise').join(' ')).toBe(
+    'noise reset slow:all slows-links resets-connections',
+  );
+  expect(listExcusing('reset').join(' ')).toBe('reset resets-connections');
+});

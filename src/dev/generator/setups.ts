@@ -141,7 +141,8 @@ export function drawSetup(combination: Combination, seed: string): Setup {
     ? ['endpoints']
     : ['endpoints', 'replicas'];
   const topology = random.pick<Topology>(['single', 'consensus', ...(startsNodes ? [] : running)]);
-  const others = topology === 'single' ? ['pause'] : ['pause', 'partition'];
+  const linkFault = random.fork('link-fault').pick(['partition', 'partition', 'noise']);
+  const others = topology === 'single' ? ['pause'] : ['pause', linkFault];
   const nemesis = needsKills
     ? random.pick(['kill', 'kill', `kill,${random.pick(others)}`])
     : random.pick(['kill', ...others]);

@@ -132,3 +132,15 @@ test('faults that were allowed to overlap keep their times, also in the output o
   expect(load(written)).toMatchObject([{ lane: 0 }]);
   expect(load({ faults: [record] })).toMatchObject([{ lane: 0 }]);
 });
+
+test.each(['planned', 'by-shape'] as const)(
+  'a %s repeat keeps the strength of noise',
+  (victims) => {
+    const strength = { probability: 0.25, delayNs: 3 * SECOND };
+    const planned = { kind: 'noise', shape: 'leader', ...TIMES, seed: '1', ...strength };
+    const record = inject(planned);
+    const injected = { ...record, value: Object.assign({}, record.value, strength) };
+    const schedule = toSchedule([injected], { victims, plan: [planned], lookUpShape });
+    expect(load(serializeSchedule(schedule))).toMatchObject([strength]);
+  },
+);

@@ -63,6 +63,22 @@ describe('a hand-written schedule', () => {
       expect(() => read(writeSchedule({ ...kill, ...field }))).toThrow(UserError);
   });
 
+  test('may give noise a strength within its limits, also on a directed link', () => {
+    const noise = { ...kill, kind: 'noise', shape: 'link=n1->n2', probability: 0.01, delay: '3s' };
+    expect(read(writeSchedule(noise))).toMatchObject([{ probability: 0.01, delayNs: 3e9 }]);
+    for (const [field, why] of [
+      [{ probability: 5 }, '"probability" must be a number from 0.0001 to 0.5'],
+      [{ probability: 0 }, '"probability" must be a number from 0.0001 to 0.5'],
+      [{ probability: '5%' }, 'expected a number, such as 0.05'],
+      [{ delay: '1ms' }, '"delayNs" must be an integer'],
+      [{ kind: 'slow' }, 'slow has no probability'],
+    ] as const) {
+      expect(() => read(writeSchedule({ ...noise, ...field }))).toThrow(
+        expect.objectContaining({ code: 'GONG-E122', why: expect.stringContaining(why) }),
+      );
+    }
+  });
+
   test('may name the storage site of a fault that strikes at one', () => {
     const place = { site: 'rename dump.tmp after write', moment: 'after' };
     const crash = { ...kill, kind: 'crash-point' };

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Target } from '../../contracts/target.ts';
 import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
+import { CLUSTER_KINDS } from '../cluster-kinds/index.ts';
 import { NETNS_CLUSTER_KIND } from '../cluster-kinds/netns.ts';
 import { loadDeclaredFaults } from '../user-code/custom-nemesis.ts';
 import type { SystemUnderTest } from '../system.ts';
@@ -31,7 +32,16 @@ function listNames(plan: FaultContext, named?: string): readonly string[] {
 }
 
 test.each([
-  [['partition'], ['partition', 'slow', 'reset']],
+  [['partition'], ['partition', 'slow', 'reset', 'noise']],
+  [
+    ['reset', 'slow'],
+    ['reset', 'slow', 'noise'],
+  ],
+  [
+    ['reset', 'slow', 'noise:one'],
+    ['reset', 'slow', 'noise:one'],
+  ],
+  [['slow'], ['slow']],
   [
     ['partition', 'reset:one'],
     ['partition', 'reset:one', 'slow'],
@@ -46,7 +56,7 @@ test.each([
   ['partition', ['partition']],
   ['partition:leader', ['partition']],
   ['cuts-links', ['partition']],
-  ['kill', ['partition', 'slow', 'reset']],
+  ['kill', ['partition', 'slow', 'reset', 'noise']],
 ])('a target with a weakness under %s gets %j', async (fault, drawn) => {
   const plan = await load({ survives: ['partition'] });
   const weaknesses = [
@@ -57,6 +67,23 @@ test.each([
   expect(listNames(weak)).toEqual(drawn);
   expect(findDelayKind(weak, listDrawableFaults(weak), undefined)).toBe(drawn[1]);
 });
+
+test('every kind of cluster without link proxies refuses noise', () => {
+  const offering = [...CLUSTER_KINDS.values()].filter(
+    (one) => one.capabilities.has('links') && one.unsupportedFaults?.has('noise') !== true,
+  );
+  expect(offering.map(({ name }) => name)).toEqual(['local']);
+});
+
+test.each(['partition:link=n1->n9', 'noise:link=n2->n2', 'slow:sender=shard'])(
+  'a plan refuses %s, which selects no link',
+  async (nemesis) => {
+    await expect(load({}, { nemesis })).rejects.toMatchObject({
+      code: 'GONG-E023',
+      message: expect.stringContaining('selects no link'),
+    });
+  },
+);
 
 test('a hunt loses responses only with link proxies, and never depends on responses', async () => {
   const local = await load({});

@@ -91,6 +91,7 @@ const GATE_CASES: readonly GateCase[] = [
       ['connections-reset', 'reset:one'],
       ['responses-lost', 'reset:response'],
       ['connections-broken', 'reset:mixed'],
+      ['connections-disturbed', 'noise:one'],
       ['hook-output', `exec:${NO_OP_SCRIPT_PATH}`],
     ] as const
   ).map(([evidence, word]) => ({
