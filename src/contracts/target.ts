@@ -514,9 +514,9 @@ export interface TargetTraits {
   readonly protocol?: 'raft' | undefined;
   /**
    * The faults under which the store keeps its promise, such as `power` or `kill:one`. A hunt draws
-   * these faults, and `partition` usually implies `reset` and `slow`. `wipe` is available only if it is listed,
-   * and `wipe:during-faults` also lets it overlap other faults. Defaults to `['partition', 'kill',
-   * 'pause']`.
+   * these faults, and `partition` usually implies `reset`, `slow` and `noise`. `wipe` is available
+   * only if it is listed, and `wipe:during-faults` also lets it overlap other faults. Defaults to
+   * `['partition', 'kill', 'pause']`.
    */
   readonly survives?: readonly string[] | undefined;
   /** Returns the further faults that the store survives with these settings, such as `power` with `fsync`. */
