@@ -79,7 +79,8 @@ describe.each(PLANNED)('a record of $kind:$shape that is written and read again'
     expect(repeat('planned')).toEqual([{ ...planned, ...point }]);
     // The same seed draws the other parameters again.
     const delayNs = getField(record.value, 'delayNs');
-    const selected = { ...planned, ...TIMES, ...point, delayNs };
+    const probability = getField(record.value, 'probability');
+    const selected = { ...planned, ...TIMES, ...point, delayNs, probability };
     expect(repeat('by-shape')).toEqual([hitsLeader || needsLeader ? selected : recorded]);
   });
 });
