@@ -69,6 +69,7 @@ describe('gong nemeses', () => {
       loss: ['docker', 'netns', 'remote', 'bin'],
       duplicate: ['bin'],
       reset: ['local', 'docker', 'netns', 'remote', 'sim'],
+      noise: ['local'],
       bandwidth: ['local', 'docker', 'netns', 'remote'],
       rolling: ['local', 'docker', 'netns', 'bin'],
       exec: ['local', 'docker', 'netns', 'endpoints', 'remote', 'bin'],

@@ -28,8 +28,9 @@ interface WeightedFaultParameters extends ScenarioFaultParameters, SimFaultDrawP
  * simulator has its own disk and clock faults.
  */
 const SIMULATED_CAPABILITIES: ReadonlySet<Capability> = new Set<Capability>(['processes', 'links']);
-const SIMULATED_NEMESES = [...nemeses.values()].filter(({ requires }) =>
-  SIMULATED_CAPABILITIES.has(requires),
+const SIMULATED_NEMESES = [...nemeses.values()].filter(
+  ({ kind, requires }) =>
+    SIMULATED_CAPABILITIES.has(requires) && eligibleFaultShapes(kind).length > 0,
 );
 /**
  * The nemesis kinds that share one PRNG stream. Any other kind is a rare fault with its own stream,
@@ -45,7 +46,9 @@ const NEMESES_SHARING_PRNG_STREAM: ReadonlySet<string> = new Set([
 const drawnTogether = SIMULATED_NEMESES.filter(({ kind }) => NEMESES_SHARING_PRNG_STREAM.has(kind));
 
 function eligibleFaultShapes(kind: string): readonly NemesisShape[] {
-  return (nemeses.get(kind)?.shapes ?? []).filter(({ isOnlyByName }) => isOnlyByName !== true);
+  return (nemeses.get(kind)?.shapes ?? []).filter(
+    ({ isOnlyByName, needsLinkProxies }) => isOnlyByName !== true && needsLinkProxies !== true,
+  );
 }
 
 function drawFaultShapeWeights(random: SeededRandomGenerator): ReadonlyMap<NemesisShape, number> {

@@ -44,7 +44,7 @@ test('the swarm draws every fault and every cluster size', () => {
   const shapes = [...nemeses.values()].flatMap(({ kind, requires, shapes: all }) =>
     isShared(requires)
       ? all
-          .filter(({ isOnlyByName }) => isOnlyByName !== true)
+          .filter(({ isOnlyByName, needsLinkProxies }) => !isOnlyByName && !needsLinkProxies)
           .map(({ shape }) => `${kind}:${shape}`)
       : [],
   );
