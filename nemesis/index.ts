@@ -38,6 +38,15 @@ export const nemeses: ReadonlyMap<string, Nemesis> = new Map(
     .map((nemesis) => [nemesis.kind, nemesis]),
 );
 
+/** Targets could declare a fault of this name before it was built in. Theirs takes precedence. */
+export const REPLACEABLE_KIND: string = noise.kind;
+
+/** Returns undefined unless the fault is a built-in one. */
+export function lookUpNemesis(fault: Pick<PlannedFault, 'kind' | 'shape'>): Nemesis | undefined {
+  const isReplaced = fault.kind === REPLACEABLE_KIND && fault.shape === CUSTOM_FAULT_SHAPE.shape;
+  return isReplaced ? undefined : nemeses.get(fault.kind);
+}
+
 export function lookUpShape(fault: Pick<PlannedFault, 'kind' | 'shape'>): NemesisShape | undefined {
   const name = fault.shape.startsWith('role=') ? 'one' : fault.shape;
   const nemesis = nemeses.get(fault.kind);
@@ -46,7 +55,7 @@ export function lookUpShape(fault: Pick<PlannedFault, 'kind' | 'shape'>): Nemesi
 
 /** Returns the effects of a fault that has no record of them; none if its kind is unknown. */
 export function lookUpEffects(fault: Pick<PlannedFault, 'kind' | 'shape'>): readonly FaultEffect[] {
-  const nemesis = nemeses.get(fault.kind);
+  const nemesis = lookUpNemesis(fault);
   return nemesis === undefined ? [] : listEffects(nemesis, lookUpShape(fault));
 }
 

@@ -89,10 +89,12 @@ export async function loadSystem(
     clusterKind,
     defect,
     endpoints,
-    unsupportedFaults: new Map([
-      ...(clusterKind.unsupportedFaults ?? []),
-      ...(clusterKind.probeUnsupportedFaults?.() ?? []),
-    ]),
+    unsupportedFaults: new Map(
+      [
+        ...(clusterKind.unsupportedFaults ?? []),
+        ...(clusterKind.probeUnsupportedFaults?.() ?? []),
+      ].filter(([name]) => !Object.hasOwn(target.faults ?? {}, name)),
+    ),
     readMode,
     explicitSettings: applyIsolationFlag(target, given, flags.isolation),
     namedSettings: Object.keys(given),

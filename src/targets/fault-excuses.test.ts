@@ -58,13 +58,14 @@ test.each([
 });
 
 test('noise activates the excuses for resets and for delays, but not the other way round', () => {
-  const listExcusing = (kind: string): readonly string[] => {
-    const fault = { kind, shape: 'all', effects: lookUpEffects({ kind, shape: 'all' }) };
+  const listExcusing = (kind: string, shape = 'all'): readonly string[] => {
+    const fault = { kind, shape, effects: lookUpEffects({ kind, shape }) };
     const names = 'noise reset slow:all slow:one slows-links resets-connections partition';
     return names.split(' ').filter((name) => wasFaultInjected([name], [fault]));
   };
   expect(listExcusing('noise').join(' ')).toBe(
     'noise reset slow:all slows-links resets-connections',
   );
+  expect(listExcusing('noise', 'custom')).toEqual(['noise']);
   expect(listExcusing('reset').join(' ')).toBe('reset resets-connections');
 });

@@ -1,4 +1,4 @@
-import { nemeses } from '../../../nemesis/index.ts';
+import { lookUpNemesis } from '../../../nemesis/index.ts';
 import { allowsLoss, type Permission } from '../../contracts/allowance.ts';
 import { ANOMALY_KINDS, type AnomalyKind, type Weakness } from '../../contracts/anomaly.ts';
 import type { FaultIdentity } from '../../contracts/fault-record.ts';
@@ -46,7 +46,7 @@ export function wasFaultInjected(
 ): boolean {
   if (wanted === undefined) return true;
   return faults.some(({ kind, shape, effects, countsAs = kind }) => {
-    const kinds = [kind, ...(nemeses.get(kind)?.combines ?? [])];
+    const kinds = [kind, ...(lookUpNemesis({ kind, shape })?.combines ?? [])];
     const shapes = kinds.map((one) => `${one}:${shape}`);
     const names = [...kinds, ...shapes, countsAs, countsAs.replace(/:.*/, ''), ...effects];
     return names.some((name) => wanted.includes(name));

@@ -113,6 +113,13 @@ test.each([true, false])(
   },
 );
 
+test("a target's own fault named noise replaces the built-in one", async () => {
+  const plan = await load({ survives: ['reset', 'slow'], faults: { noise: COMPACT.compact } });
+  expect(listDrawableFaults(plan).filter(({ kind }) => kind === 'noise')).toMatchObject([
+    { shape: 'custom', requires: 'hooks' },
+  ]);
+});
+
 test('a running cluster gets a declared fault only by name', async () => {
   const plan = await load({ faults: COMPACT }, { endpoints: 'http://127.0.0.1:1' });
   expect([listNames(plan), listNames(plan, 'compact')]).toEqual([[], ['compact']]);

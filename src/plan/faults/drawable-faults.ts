@@ -121,8 +121,11 @@ export function listSurvivedFaults(plan: FaultContext): readonly string[] {
 }
 
 /** See `Nemesis.combines`. */
-function listCombinedFaults({ system }: FaultContext, survives: readonly string[]): string[] {
-  return [...nemeses.values()]
+function listCombinedFaults(
+  { system, faults }: FaultContext,
+  survives: readonly string[],
+): readonly string[] {
+  return [...faults.nemeses.values()]
     .filter(({ combines }) => combines?.every((kind) => survives.includes(kind)) === true)
     .map(({ kind }) => kind)
     .filter((kind) => !namesKind(survives, kind) && !system.unsupportedFaults.has(kind));
