@@ -55,7 +55,10 @@ export interface KeyAccess {
 }
 
 /** The definition of a workload whose transactions are checked by their dependency graph. */
-interface IsolationWorkloadSpec extends Pick<Workload, 'name' | 'about' | 'finds'> {
+interface IsolationWorkloadSpec extends Pick<
+  Workload,
+  'name' | 'about' | 'finds' | 'writesSeveralKeys'
+> {
   readonly model: 'list-append' | 'rw-transactions';
   readonly settings: readonly WorkloadSetting[];
   /** Draws one transaction. */
@@ -204,6 +207,7 @@ class RotatingKeyTxnBuilder implements KeyEpochs {
 /** A read returns an entire list and so reveals the order of all appends to it. */
 export const listAppend: Workload = makeIsolationWorkload({
   name: 'list-append',
+  writesSeveralKeys: true,
   about: 'transactions that append to several lists and read them',
   finds: 'isolation anomalies: dirty reads, lost updates, read skew, write skew, stale reads',
   model: 'list-append',
@@ -213,6 +217,7 @@ export const listAppend: Workload = makeIsolationWorkload({
 /** A write hides the one before it, so the checker has to infer the order of writes. */
 export const rwTransactions: Workload = makeIsolationWorkload({
   name: 'rw-transactions',
+  writesSeveralKeys: true,
   about: 'transactions that read and overwrite several registers',
   finds: 'isolation anomalies, mainly lost updates, in stores that cannot append',
   model: 'rw-transactions',

@@ -71,6 +71,7 @@ export function makeKeyGroupWorkload(pattern: KeyGroupWorkloadSpec): Workload {
   return {
     ...named,
     model: 'txn-kv',
+    writesSeveralKeys: true,
     functions: ['txn'],
     mutations: ['txn'],
     effects({ value }, ok) {

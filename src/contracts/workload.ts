@@ -214,6 +214,8 @@ export interface Workload {
   readonly lateWorkWaitNs?: number;
   /** Whether a target's promise must list the model, because its functions do not show its support. */
   readonly needsListedModel?: boolean;
+  /** Whether one transaction may write several keys. A hunt prefers such workloads. */
+  readonly writesSeveralKeys?: boolean;
   /** Whether a counter also decreases, so that a sum does not show which updates it includes. */
   readonly hasDecrements?: boolean;
   /** The rate without `--rate`. By default, the clients run in a closed loop. */

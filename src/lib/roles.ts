@@ -93,12 +93,21 @@ export function hasServers(roles: RolesByNode): boolean {
   return Object.values(roles ?? {}).some(({ isServer }) => isServer === true);
 }
 
-/** Returns the names of the roles on which the other nodes depend, and that no node can replace. */
-export function listBackendRoles(roles: readonly ClusterRole[] = []): readonly string[] {
+/** Returns the names of the roles to which the other nodes send their requests. */
+export function listBackendRoles(target: {
+  readonly roles?: readonly ClusterRole[] | undefined;
+  readonly hasLeader?: boolean | undefined;
+}): readonly string[] {
+  const { roles = [], hasLeader = false } = target;
   const isService = roles.some(({ isServer }) => isServer === true);
-  return roles
-    .filter((one) => (isService ? one.isServer : one.servesClients === false && one.nodes === 1))
-    .map(({ name }) => name);
+  const hasFrontends = roles.some(({ isFrontend }) => isFrontend === true);
+  const isBackend = ({ isServer, isFrontend, servesClients, nodes }: ClusterRole): boolean => {
+    if (isService) return isServer === true;
+    if (hasFrontends) return isFrontend !== true;
+    // Several nodes beside a leader and its followers only watch them, as Sentinels do.
+    return servesClients === false && (nodes === 1 || !hasLeader);
+  };
+  return roles.filter(isBackend).map(({ name }) => name);
 }
 
 /** The role of the instances of a service, unless its target has `roles`. */

@@ -22,7 +22,7 @@ export interface PlanRequest extends Partial<
 }
 
 export interface PlannedHunt {
-  readonly trials: readonly (Trial & { readonly startNs: number })[];
+  readonly trials: readonly (Trial & { readonly startNs: number; readonly tookNs: number })[];
   readonly turns: TurnRecord;
 }
 
@@ -57,10 +57,12 @@ export async function planHunt(
       fault,
       election: null,
     }));
-    const result = { exit, finding: undefined, why: undefined, workloads: [], seconds: 1 };
+    const tookNs = (parseDuration(trial.options.duration ?? '') ?? 0) + TRIAL_OVERHEAD_NS;
+    const seconds = tookNs / SECOND;
+    const result = { exit, finding: undefined, why: undefined, workloads: [], seconds };
     source.learn(trial, { ...result, record: { ...record, faults } });
-    trials.push({ ...trial, startNs });
-    startNs += (parseDuration(trial.options.duration ?? '') ?? 0) + TRIAL_OVERHEAD_NS;
+    trials.push({ ...trial, startNs, tookNs });
+    startNs += tookNs;
   }
   return { trials, turns: source.toRecord(startNs) };
 }

@@ -5,10 +5,10 @@ import { needsOf } from '../../analysis/checks/table.ts';
 import { nameNodes } from '../../clusters/launch-request.ts';
 import { listReplaceableNodes } from '../../harness/faults/goal.ts';
 import { defined } from '../../lib/assert.ts';
-import { assignRoles, listBackendRoles } from '../../lib/roles.ts';
+import { assignRoles, listBackendRoles, selectServingNodes } from '../../lib/roles.ts';
 import { hasFixedPrimary } from '../../plan/faults/audit-plan.ts';
 import type { HuntScenario, ScenarioMeans } from './scenarios/scenario.ts';
-import type { ScheduleLimits } from './schedules.ts';
+import { mayRepairData, type ScheduleLimits } from './schedules.ts';
 import type { ClusterChoice, SearchSpace, WorkloadChoice } from './space.ts';
 import { countRetainedWrites } from './trial-settings.ts';
 
@@ -29,25 +29,43 @@ function measureLeaseNs(workloads: readonly WorkloadChoice[]): number | undefine
   return leaseTtlNs(lease.load) + lease.promise.leases.toleranceNs;
 }
 
+/** @param failsOver - what the trials have shown; see `ScenarioMeans.failsOver` */
 export function describeMeans(
   cluster: ClusterChoice,
   options: MeansOptions,
+  failsOver: boolean | undefined,
   workloads: readonly WorkloadChoice[] = [],
 ): ScenarioMeans {
   const { system } = options.space.base;
   const { target, clusterKind } = system;
   const voters = clusterKind.nameNodes?.(cluster.nodes) ?? nameNodes(cluster.nodes, target.servers);
   const roles = assignRoles(target.roles, { nodes: voters });
+  const replaceableNodes = listReplaceableNodes({ voters, roles });
+  const ofStore = target.servers === undefined ? (target.roles ?? []) : [];
+  const isTiered =
+    target.hasLeader !== true &&
+    ofStore.length > 1 &&
+    (ofStore.some((one) => one.isFrontend) ||
+      selectServingNodes(replaceableNodes, roles).length === 0);
+  const mayFailOver = replaceableNodes.length > 0 && target.electionTimeoutNsMax !== undefined;
+  // An excuse for `kill:one` does not cover `kill:role=NAME`.
+  const excusesOne = options.space.workloads
+    .flat()
+    .some(({ excusingFaults }) => excusingFaults.some((name) => name.endsWith(':one')));
   return {
     leaseNs: measureLeaseNs(workloads),
     ...cluster,
     // A delay of all links would overlap every other fault.
     ...(options.faultsAtOnce === 1 && { delayKind: undefined }),
-    replaceableNodes: listReplaceableNodes({ voters, roles }),
+    replaceableNodes,
+    startsNodes: clusterKind.startsNodes,
+    roles: excusesOne ? [] : ofStore,
+    isTiered,
+    failsOver: isTiered && !mayFailOver ? false : failsOver,
     hasLeader: target.hasLeader === true,
     hasFixedPrimary: hasFixedPrimary(target),
     mayOverlap: !mustNotOverlap(cluster, options),
-    backends: listBackendRoles(target.roles),
+    backends: listBackendRoles(target),
     isService: target.servers !== undefined,
     retainedWrites: countRetainedWrites(system),
   };
@@ -64,10 +82,14 @@ export function findScenarioObstacle(
   failsOver?: boolean,
 ): string | undefined {
   const cluster = defined(options.space.clusters[0], 'no cluster');
-  const means = describeMeans(cluster, options, options.space.workloads.flat());
-  const missing = scenario.findMissingMeans({ ...means, failsOver });
+  const means = describeMeans(cluster, options, failsOver, options.space.workloads.flat());
+  const missing = scenario.findMissingMeans(means);
   if (missing !== undefined) return `needs ${missing}`;
   return options.faultDuration && 'omit --fault-duration';
+}
+
+export function dropRepairingFaults(cluster: ClusterChoice): ClusterChoice {
+  return { ...cluster, faults: cluster.faults.filter((one) => !mayRepairData(one)) };
 }
 
 /** One such fault would excuse the violations in its window, whatever their cause. */

@@ -7,6 +7,8 @@ import { isPartition } from '../../plan/faults/drawable-faults.ts';
 
 /** A trial may take this multiple of its planned length before it skips its last rounds. */
 const OVERRUN_MAX = 1.3;
+/** A patient client waits this much longer than the longest fault, for the retries after its heal. */
+const PATIENCE = { marginNs: 2 * SECOND, leastNs: 8 * SECOND };
 
 export interface ChainRequest extends Pick<RoundRequest, 'context' | 'leftNs'> {
   /** Only the end of the budget skips a round of the quick pass. */
@@ -25,6 +27,16 @@ export interface DrawnRounds extends Pick<Trial, 'faults' | 'isExact' | 'rounds'
   readonly needsAudit: boolean;
   /** Whether a scenario has its first turn. */
   readonly hasClassic: boolean;
+  /** The least timeout of the clients, if a scenario needs patient ones. */
+  readonly patienceNs?: number | undefined;
+}
+
+/** Delays and noise hold a request for their delay, and not until they heal. */
+function findPatienceNs(rounds: readonly Round[]): number | undefined {
+  const faults = rounds.flatMap((one) => (one.scenario?.isPatient === true ? one.faults : []));
+  if (faults.length === 0) return undefined;
+  const longestNs = Math.max(...faults.map(({ delayNs, durationNs }) => delayNs ?? durationNs));
+  return Math.max(PATIENCE.leastNs, longestNs + PATIENCE.marginNs);
 }
 
 function listPrimaryKinds({ faults }: ScenarioMeans): readonly string[] {
@@ -100,5 +112,6 @@ export function chainRounds(drawn: readonly Round[], request: ChainRequest): Dra
     lengthNs,
     needsAudit: rounds.some(isAudited),
     hasClassic: rounds.some(({ isClassic }) => isClassic === true),
+    patienceNs: findPatienceNs(rounds),
   };
 }

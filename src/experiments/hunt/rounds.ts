@@ -93,10 +93,8 @@ export function drawScenarioRounds(
     const leastNs = scenario.isRepeated ? context.limits.unitNs : fullNs / 2;
     if (endNs < leastNs && (rounds.length > 0 || isAudited)) continue;
     const turn = countTurns(scenario) + rounds.filter((one) => one.scenario === scenario).length;
-    // An operation may keep a scenario from its goal, so every second turn has none.
-    const isPlain = scenario.isRepeated !== true && turn % 2 === 1;
     const own = { ...request, context: limitRound(context, endNs, rounds.length === 0) };
-    const round = drawScenarioRound(scenario, own, { turn, isPlain });
+    const round = drawScenarioRound(scenario, own, { turn, isPlain: false });
     if (round === undefined || round.isExact !== (rounds[0] ?? round).isExact) continue;
     rounds.push(round);
     usedNs += round.lengthNs + ROUND_GAP_NS;

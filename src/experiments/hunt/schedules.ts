@@ -33,11 +33,24 @@ export const isKill: FaultPredicate = ({ effects, requires }) =>
 export const isPause: FaultPredicate = ({ effects, requires }) =>
   effects.includes('may-pause-node') && requires === 'processes';
 
+/** Noise has the effects of both a reset and a delay, but only on single connections. */
+export const isNoise: FaultPredicate = ({ effects }) =>
+  effects.includes('resets-connections') && effects.includes('adds-latency');
+export const isReset: FaultPredicate = (fault) =>
+  fault.effects.includes('resets-connections') && !isNoise(fault);
+export const isDelay: FaultPredicate = (fault) =>
+  fault.effects.includes('adds-latency') && !isNoise(fault);
+
 /** The nodes of a run with such a fault run under the system call filter. */
 export const needsFilter: FaultPredicate = ({ requires }) =>
   requires === 'storage' || requires === 'disks';
 /** An operation of the store, or a user's own fault. */
 export const isCustom: FaultPredicate = ({ requires }) => requires === 'hooks';
+/** Such a fault may copy or rewrite data, and so repair the damage of a bug before a read shows it. */
+export const mayRepairData: FaultPredicate = (fault) =>
+  isCustom(fault) ||
+  fault.effects.includes('changes-members') ||
+  fault.effects.includes('deletes-data');
 
 /** Kills and partitions expose most bugs. Consecutive schedules use them in these combinations. */
 const PRIMARY_MIXES = [[isPartition, isKill], [isPartition], [isKill], []];

@@ -3,7 +3,7 @@ import type { LoadedRunDirectory } from '../../report/index.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
 import { measureFailoverNs } from './states.ts';
-import type { TrialWorkload } from './trial.ts';
+import type { Trial, TrialWorkload } from './trial.ts';
 import type { StoreMeasurements } from './turn-record.ts';
 
 /** A store may stall for this many failover times, and long enough for reconnection backoffs. */
@@ -15,6 +15,9 @@ const CLIENT_TIMEOUT = { latencies: 10, leastNs: 400 * MILLISECOND, mostNs: 5 * 
 const UNKNOWN_FAILOVER_NS = 2 * SECOND;
 /** The few elections of a calibration may all be quick, so their time is raised towards the mean election timeout. */
 const LUCKY_FAILOVERS = { declaredShare: 0.75, factorMax: 1.3 };
+/** Under noise, a store must complete this rate, or this share of a lower load. */
+const SERVICE_UNDER_NOISE = { perSecond: 10, share: 0.1 };
+const NOISE_PROBABILITY_MIN = 0.002;
 
 /** What the trials so far have shown about the speed of a store. */
 export class StoreProfile {
@@ -29,12 +32,14 @@ export class StoreProfile {
   readonly #declaredFailoverNs: number | undefined;
   readonly #earlier: StoreMeasurements;
   #latencyNs: number | undefined;
+  #noiseMax: number | undefined;
   #neverFailsOver = false;
 
   /** @param declaredFailoverNs - the longest election timeout, if the target declares it */
   constructor(declaredFailoverNs: number | undefined, earlier: StoreMeasurements = {}) {
     this.#declaredFailoverNs = declaredFailoverNs;
     this.#earlier = earlier;
+    this.#noiseMax = earlier.noiseMax;
   }
 
   get measurements(): StoreMeasurements {
@@ -44,6 +49,7 @@ export class StoreProfile {
       okPerSecond: this.#okPerSecond ?? okPerSecond,
       startupNs: this.#startupNs ?? startupNs,
       auditNs: this.#auditNs ?? auditNs,
+      noiseMax: this.#noiseMax,
     };
   }
 
@@ -64,7 +70,7 @@ export class StoreProfile {
   learn(
     { faults, statistics }: LoadedRunDirectory,
     workloads: readonly TrialWorkload[],
-    { rate }: ReplayOptions,
+    { options: { rate }, faults: planned }: Pick<Trial, 'options' | 'faults'>,
     events: readonly ClusterEvent[],
   ): void {
     this.failoverNs ??= measureFailoverNs(faults);
@@ -80,14 +86,25 @@ export class StoreProfile {
     this.#neverFailsOver ||=
       this.failoverNs === undefined &&
       faults.some((one) => one.outcome === 'injected' && one.goal?.isRequired === true);
+    const { perSecond, share } = SERVICE_UNDER_NOISE;
+    const neededPerSecond = Math.min(perSecond, share * Number.parseFloat(rate ?? 'Infinity'));
+    for (const one of faults) {
+      const { probability } = planned[one.fault] ?? {};
+      if (one.outcome !== 'injected' || probability === undefined) continue;
+      const seconds = (one.healedNs - one.startedNs) / SECOND;
+      if (one.victimOperations.ok >= neededPerSecond * seconds) continue;
+      const lowered = Math.min(this.#noiseMax ?? Infinity, probability / 2);
+      this.#noiseMax = Math.max(NOISE_PROBABILITY_MIN, lowered);
+    }
   }
 
   /**
    * Returns the timeouts of a trial. Those that depend on a measurement are absent until it exists.
    *
    * @param clientFailovers - the client timeout, in failover times
+   * @param withoutFailoverNs - the client timeout while no failover has been measured
    */
-  chooseTimeouts(clientFailovers: number): ReplayOptions {
+  chooseTimeouts(clientFailovers: number, withoutFailoverNs?: number): ReplayOptions {
     const { failoverNs } = this.measurements;
     const known = [this.failoverNs, this.#declaredFailoverNs].flatMap((ns) => ns ?? []);
     // SAFETY: the store may have become slower since an earlier hunt, which must not count as a stall.
@@ -101,7 +118,11 @@ export class StoreProfile {
     const progressTimeout = inSeconds(scale(PROGRESS_TIMEOUT));
     if (failoverNs === undefined) {
       const failoverTimeout = inSeconds(FAILOVER_TIMEOUT.withoutFailoverNs);
-      return { progressTimeout, ...(this.#neverFailsOver && { failoverTimeout }) };
+      return {
+        progressTimeout,
+        ...(this.#neverFailsOver && { failoverTimeout }),
+        ...(withoutFailoverNs !== undefined && { operationTimeout: inSeconds(withoutFailoverNs) }),
+      };
     }
     const { latencies, leastNs, mostNs } = CLIENT_TIMEOUT;
     const clientNs = Math.max(

@@ -14,6 +14,11 @@ import {
   scenarioKey,
 } from './rounds.ts';
 import { deposedLeader } from './scenarios/deposed-leader.ts';
+import { directedCuts } from './scenarios/directed-cuts.ts';
+import { followerBehindSnapshot } from './scenarios/follower-behind-snapshot.ts';
+import { hasLongLog } from './scenarios/index.ts';
+import { longOutage } from './scenarios/long-outage.ts';
+import { noisyConnections } from './scenarios/noisy-connections.ts';
 import type { HuntScenario, ScenarioMeans } from './scenarios/scenario.ts';
 import { crashPoints, diskErrors, powerFailures } from './scenarios/storage.ts';
 import { type FaultPredicate, needsFilter } from './schedules.ts';
@@ -48,8 +53,12 @@ export interface TrialKind {
   readonly notBeforeNs?: number;
   /** Whether the trial has one node, although the store normally has several. No replica then hides a loss. */
   readonly isSingleNode?: boolean;
-  /** See `WorkloadRequest.purpose`. */
-  readonly purpose: 'writes' | 'contention' | 'any';
+  /** See `WorkloadRequest.purpose`. For `transactions`, a workload that writes several keys leads the mix. */
+  readonly purpose: 'writes' | 'contention' | 'transactions' | 'any';
+  /** Whether the trial runs storage faults. These kinds share one `TimeAllowance`. */
+  readonly isStorage?: true;
+  /** Whether the first trial omits the faults that may repair data. The later ones alternate. */
+  readonly startsWithoutRepairs?: true;
   /** Returns a weight, `QUICK`, or 0 if the kind has nothing to do. */
   share(state: HuntState): number;
   /** Names the subject whose read modes take turns. */
@@ -68,8 +77,9 @@ export const contentionKey = (workload: string): TurnKey => ['variants', `conten
 const isStorage = (one: HuntScenario): boolean => one === crashPoints || one === powerFailures;
 const isDisk = (one: HuntScenario): boolean => one === diskErrors;
 const isWriting = (one: HuntScenario): boolean => one.load === 'writes' && !isStorage(one);
+const isOnLinks = (one: HuntScenario): boolean => one === noisyConnections || one === directedCuts;
 const isOther = (one: HuntScenario): boolean =>
-  ![isStorage, isDisk, isWriting].some((is) => is(one));
+  ![isStorage, isDisk, isWriting, isOnLinks].some((is) => is(one));
 
 function hasUntried(state: HuntState, isOwn: (one: HuntScenario) => boolean): boolean {
   return state.scenarios.some(
@@ -79,7 +89,7 @@ function hasUntried(state: HuntState, isOwn: (one: HuntScenario) => boolean): bo
 
 /** Whether a scenario still waits for its first turn. Most aim at a leader, and then go before all else. */
 export function prefersScenarios(state: HuntState): boolean {
-  return state.means.hasLeader && hasUntried(state, () => true);
+  return state.means.hasLeader && hasUntried(state, (one) => !isOnLinks(one));
 }
 
 const deposedLeaders: TrialKind = {
@@ -94,11 +104,25 @@ const deposedLeaders: TrialKind = {
       means.hasLeader || means.failsOver === true
         ? readModes.some(isUntried)
         : readModes.every(isUntried);
-    return isDue && scenarios.includes(deposedLeader) ? QUICK : 0;
+    return isDue && !means.isTiered && scenarios.includes(deposedLeader) ? QUICK : 0;
   },
   findSubject: () => deposedLeader.name,
   draw: (request) =>
     [drawScenarioRound(deposedLeader, request, { turn: 0, isPlain: true }) ?? []].flat(),
+};
+
+/** The audit of this scenario would otherwise come too late for a short hunt. */
+const quickSnapshot: TrialKind = {
+  name: 'quick-snapshot',
+  lengthNs: 10 * SECOND,
+  purpose: 'writes',
+  startsWithoutRepairs: true,
+  share(state) {
+    const isDue = hasUntried(state, (one) => one === followerBehindSnapshot);
+    return isDue && state.means.hasLeader && !hasLongLog(state.means) ? QUICK : 0;
+  },
+  findSubject: () => followerBehindSnapshot.name,
+  draw: (request) => drawScenarioRounds([followerBehindSnapshot], request),
 };
 
 /** The filter slows a store down and may keep it from starting, so the storage faults have their own trials. */
@@ -119,15 +143,23 @@ const onceWithoutFilter = defineQuickKind('quick-faults', (fault) => !needsFilte
 const quickFaults: TrialKind = {
   ...onceWithoutFilter,
   draw(request, state) {
-    const rounds = onceWithoutFilter.draw(request, state);
-    const filler = prefersScenarios(state) ? scenarioTrials : DENSE_TRIALS;
-    return fillTrial(rounds, request, FILLED_NS, (rest) => filler.draw(rest, state));
+    const once = onceWithoutFilter.draw(request, state);
+    const { isTiered } = state.means;
+    // The first scenarios of a store with tiers have long outages of their own.
+    const isOutageDue = !isTiered && hasUntried(state, (one) => one === longOutage);
+    const outage = isOutageDue
+      ? drawScenarioRound(longOutage, request, { turn: 0, isPlain: true })
+      : undefined;
+    const rounds = outage && outage.isExact === once[0]?.isExact ? [...once, outage] : once;
+    const filler = prefersScenarios(state) || isTiered ? scenarioTrials : DENSE_TRIALS;
+    const others = { ...state, scenarios: state.scenarios.filter((one) => one !== longOutage) };
+    return fillTrial(rounds, request, FILLED_NS, (rest) => filler.draw(rest, others));
   },
 };
 
 /** Scenarios share a trial only if they need the same load, and all or none of them need the filter. */
 function defineScenarioKind(
-  own: Pick<TrialKind, 'name' | 'lengthNs' | 'purpose' | 'share'>,
+  own: Omit<TrialKind, 'findSubject' | 'draw'>,
   isOwn: (one: HuntScenario) => boolean,
 ): TrialKind {
   const listDue = (state: HuntState): readonly HuntScenario[] =>
@@ -148,6 +180,7 @@ export const STORAGE_TRIALS: TrialKind = defineScenarioKind(
     name: 'storage',
     lengthNs: 20 * SECOND,
     purpose: 'writes',
+    isStorage: true,
     share: (state) => (!hasHadTrial(state, 'storage') ? QUICK : state.hasUntestedSites ? 30 : 12),
   },
   isStorage,
@@ -158,7 +191,9 @@ const diskTrials = defineScenarioKind(
     name: 'disk-errors',
     lengthNs: 8 * SECOND,
     purpose: 'any',
-    share: (state) => (hasHadTrial(state, 'disk-errors') ? 6 : QUICK),
+    isStorage: true,
+    startsWithoutRepairs: true,
+    share: (state) => (hasHadTrial(state, 'disk-errors') ? 6 : state.means.isTiered ? 25 : QUICK),
   },
   isDisk,
 );
@@ -167,8 +202,11 @@ const onceWithFilter = defineQuickKind('quick-storage', needsFilter);
 /** Injects the storage faults that the first turns of their scenarios have left out. */
 const quickStorage: TrialKind = {
   ...onceWithFilter,
+  isStorage: true,
   share: (state) =>
-    [diskTrials, STORAGE_TRIALS].some((one) => one.share(state) === QUICK)
+    [diskTrials, STORAGE_TRIALS].some(
+      (one) => one.share(state) > 0 && !hasHadTrial(state, one.name),
+    )
       ? 0
       : onceWithFilter.share(state),
 };
@@ -178,6 +216,7 @@ const writingTrials = defineScenarioKind(
     name: 'writes',
     lengthNs: 24 * SECOND,
     purpose: 'writes',
+    startsWithoutRepairs: true,
     share: (state) => (state.means.hasLeader && hasUntried(state, isWriting) ? 40 : 10),
   },
   isWriting,
@@ -188,16 +227,46 @@ const scenarioTrials = defineScenarioKind(
     name: 'scenarios',
     lengthNs: 24 * SECOND,
     purpose: 'any',
-    share: (state) => (hasUntried(state, isOther) ? 2 : 1) * (state.means.hasLeader ? 25 : 14),
+    share(state) {
+      const { hasLeader, isTiered } = state.means;
+      if (isTiered && !hasHadTrial(state, 'scenarios')) return QUICK;
+      return (hasUntried(state, isOther) ? 2 : 1) * (hasLeader ? 25 : 14);
+    },
   },
   isOther,
+);
+
+/** Noise lowers the traffic that a cut can catch, so each of the two has its own trials. */
+function defineLinkKind(
+  own: Pick<TrialKind, 'name' | 'lengthNs' | 'startsWithoutRepairs'>,
+  scenario: HuntScenario,
+  shares: { readonly first: number; readonly later: number; readonly withTiers: number },
+): TrialKind {
+  const share = (state: HuntState): number => {
+    const isFirst = !hasHadTrial(state, own.name);
+    if (state.means.isTiered) return isFirst ? QUICK : shares.withTiers;
+    return isFirst ? shares.first : shares.later;
+  };
+  return defineScenarioKind({ ...own, purpose: 'transactions', share }, (one) => one === scenario);
+}
+
+const noiseTrials = defineLinkKind({ name: 'noise', lengthNs: 26 * SECOND }, noisyConnections, {
+  first: 35,
+  later: 12,
+  withTiers: 50,
+});
+
+const cutTrials = defineLinkKind(
+  { name: 'cuts', lengthNs: 20 * SECOND, startsWithoutRepairs: true },
+  directedCuts,
+  { first: 30, later: 8, withTiers: 30 },
 );
 
 export const DENSE_TRIALS: TrialKind = {
   name: 'dense',
   lengthNs: 24 * SECOND,
   purpose: 'any',
-  share: (state) => (prefersScenarios(state) ? 6 : 45),
+  share: (state) => (prefersScenarios(state) ? 6 : state.means.isTiered ? 30 : 45),
   findSubject: () => 'dense',
   draw: drawDenseRounds,
 };
@@ -228,11 +297,15 @@ function onSingleNode(kind: TrialKind, firstShare: number): TrialKind {
 
 export const TRIAL_KINDS: readonly TrialKind[] = [
   deposedLeaders,
+  // Only a store with tiers has these three kinds in its quick pass.
+  noiseTrials,
+  scenarioTrials,
+  cutTrials,
   quickFaults,
   diskTrials,
+  quickSnapshot,
   STORAGE_TRIALS,
   quickStorage,
-  scenarioTrials,
   writingTrials,
   DENSE_TRIALS,
   contendedTrials,

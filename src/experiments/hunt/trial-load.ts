@@ -1,3 +1,4 @@
+import { parseDuration, SECOND } from '../../lib/duration.ts';
 import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
 import type { HuntScenario } from './scenarios/scenario.ts';
@@ -9,6 +10,10 @@ import type { WorkloadMix } from './workload-rotation.ts';
  * lets them receive the responses that a node sends after its own retries, or after the heal.
  */
 const CLIENT_TIMEOUT_FAILOVERS = { short: 1.5, long: 6 };
+/** The long timeout in a store without a leader, which may never fail over. */
+const LONG_TIMEOUT_NS = 5 * SECOND;
+/** Clients that wait send nothing, so a store gets this multiple of their timeout to show progress. */
+const PROGRESS_CLIENT_TIMEOUTS = 2;
 const LONG_TIMEOUT_PROBABILITY = { withLeader: 0.35, withoutLeader: 0.75 };
 /**
  * With few operations per key, more writes are the last of their key. The check also stays quick
@@ -31,11 +36,13 @@ const CLOSED_LOOP_CLIENTS = {
   perWorkloadMin: 4,
   perWorkloadAlone: 8,
 };
+/** The number of patient clients limits the load on a store that is slow, and the rate on one that is fast. */
+const CROWD = { clients: [48, 48, 96], rate: 300 };
 const CONTENDED_CLIENTS = { least: 24, perWorkload: 8 };
 const SESSIONS_PROBABILITY = 0.5;
 
-/** The first trial has a `closed` loop, whose throughput limits later rates. */
-type TrialLoad = HuntScenario['load'] | 'closed';
+/** The first trial has a `closed` loop, whose throughput limits later rates. A `crowd` of patient clients contends for the keys. */
+type TrialLoad = HuntScenario['load'] | 'closed' | 'crowd';
 
 export function drawClientOptions(
   profile: StoreProfile,
@@ -55,7 +62,23 @@ export function drawClientOptions(
     readMode,
     ...(sessions && { sessions }),
     ...(mix.some((one) => one.hasDocumentedAnomalies) && { allowDocumented: true }),
-    ...profile.chooseTimeouts(CLIENT_TIMEOUT_FAILOVERS[isPatient ? 'long' : 'short']),
+    ...profile.chooseTimeouts(
+      CLIENT_TIMEOUT_FAILOVERS[isPatient ? 'long' : 'short'],
+      // The first trial needs free clients to see a failover.
+      isPatient && !isFirst && target.hasLeader !== true ? LONG_TIMEOUT_NS : undefined,
+    ),
+  };
+}
+
+/** Raises the timeouts among the client options to `DrawnRounds.patienceNs`. */
+export function addPatience(client: ReplayOptions, patienceNs: number | undefined): ReplayOptions {
+  if (patienceNs === undefined) return client;
+  const raise = (timeout: string | undefined, leastNs: number): string =>
+    `${Math.ceil(Math.max(parseDuration(timeout ?? '') ?? 0, leastNs) / SECOND)}s`;
+  return {
+    ...client,
+    operationTimeout: raise(client.operationTimeout, patienceNs),
+    progressTimeout: raise(client.progressTimeout, PROGRESS_CLIENT_TIMEOUTS * patienceNs),
   };
 }
 
@@ -76,6 +99,10 @@ export function drawLoad(
   // A single node has no second leader that needs free clients, and its races need contention.
   const isAlone = nodes === 1;
   const clients = hasCostlyClients || isAlone ? costlyClients : cheapClients;
+  if (load === 'crowd') {
+    const concurrency = String(Math.min(clients, random.pick(CROWD.clients)));
+    return isHeavy ? { concurrency } : { concurrency, rate: `${CROWD.rate}/s` };
+  }
   const isOpen = load === 'open' || (load === 'any' && !isAlone && random.float() < probability);
   if (!isOpen || isHeavy) {
     const { perNode, perWritingNode, perWorkloadMin, perWorkloadAlone } = CLOSED_LOOP_CLIENTS;

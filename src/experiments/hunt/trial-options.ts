@@ -4,7 +4,7 @@ import type { DrawnRounds } from './round-chain.ts';
 import { isKill, isPause } from './schedules.ts';
 import type { ClusterChoice, SearchSpace } from './space.ts';
 import type { StoreProfile } from './store-profile.ts';
-import { chooseContendedLoad, drawKeyOperations, drawLoad } from './trial-load.ts';
+import { addPatience, chooseContendedLoad, drawKeyOperations, drawLoad } from './trial-load.ts';
 import { drawSettings } from './trial-settings.ts';
 import { durationForFaults } from './trial.ts';
 import type { TurnKey, Turns } from './turns.ts';
@@ -42,10 +42,12 @@ export function drawTrialOptions(
   { space, options: given, profile, turns }: TrialContext,
   random: SeededRandomGenerator,
 ): { readonly options: ReplayOptions; readonly turns: readonly TurnKey[] } {
-  const { progressTimeout, ...client } = drawnClient;
+  const { progressTimeout, ...client } = addPatience(drawnClient, rounds.patienceNs);
   const isFirst = purpose === 'calibration';
   const isQuiet = quietNs > 0 && rounds.faults.length > 0;
-  const load = isFirst || (isQuiet && rounds.load === 'any') ? 'closed' : rounds.load;
+  const isCrowd = rounds.patienceNs !== undefined;
+  const anyLoad = isQuiet ? 'closed' : isCrowd ? 'crowd' : 'any';
+  const load = isFirst ? 'closed' : rounds.load === 'any' ? anyLoad : rounds.load;
   const sessions = given.sessions ?? client.sessions;
   const drawn: ReplayOptions = {
     ...(space.base.system.clusterKind.startsNodes && { nodes: String(cluster.nodes) }),

@@ -6,7 +6,12 @@ import { parseClusterLog } from '../../results/cluster-log.ts';
 import { readRunSites } from '../../results/storage-coverage.ts';
 import { classifyRunExit } from '../outcome/run-class.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
-import { describeMeans, dropExcusingFaults, type MeansOptions } from './means.ts';
+import {
+  describeMeans,
+  dropExcusingFaults,
+  dropRepairingFaults,
+  type MeansOptions,
+} from './means.ts';
 import { listPerformedTurns, listPlannedTurns } from './performed-turns.ts';
 import { QuietTimeBudget } from './quiet-time-budget.ts';
 import { chainRounds, type DrawnRounds } from './round-chain.ts';
@@ -25,6 +30,7 @@ import {
 import type { ClusterChoice, JobLimits, WorkloadChoice } from './space.ts';
 import { listClusterStates } from './states.ts';
 import { StoreProfile } from './store-profile.ts';
+import { TimeAllowance } from './time-allowance.ts';
 import { type Claim, TimeShares } from './time-shares.ts';
 import {
   contentionKey,
@@ -60,6 +66,10 @@ const HEAVY_TARGET_UNIT_NS = 3 * SECOND;
  * without faults lets timers expire, and shows a stall that starts late.
  */
 const ADDITIONS = { audit: 0.25, 'quiet end': 0.06 };
+/** A kind of trial with less of its allowance left waits until no other kind has anything to do. */
+const ALLOWANCE_NS_MIN = 5 * SECOND;
+/** One of this many trials need not write several keys at once, so that the other workloads have their turns. */
+const FREE_MIX_PERIOD = 4;
 
 export interface TrialSourceOptions extends MeansOptions {
   readonly seed: string;
@@ -78,6 +88,8 @@ interface Candidate extends Claim {
   readonly kind: TrialKind;
   readonly cluster: ClusterChoice;
   readonly state: HuntState;
+  /** See `TimeAllowance.findLeftNs`. */
+  readonly allowedNs: number;
 }
 
 /** The turns of a trial that has not ended. Those in `certain` do not depend on its rounds. */
@@ -95,6 +107,7 @@ export class TrialSource {
   readonly #profile: StoreProfile;
   readonly #turns: Turns;
   readonly #shares: TimeShares;
+  readonly #allowance: TimeAllowance<Trial>;
   readonly #quietTimes = new QuietTimeBudget();
   readonly #planned = new WeakMap<Trial, PlannedTurns>();
   readonly #provenKinds = new Set<string>();
@@ -117,6 +130,7 @@ export class TrialSource {
     this.#profile = new StoreProfile(target.electionTimeoutNsMax?.(settings), earlier.store);
     this.#turns = new Turns(earlier, turnOffset);
     this.#shares = new TimeShares(earlier.creditsNs);
+    this.#allowance = new TimeAllowance(options.jobs.min * options.budgetNs);
     this.#sites = earlier.sites;
     // Consecutive dense rounds take the kinds of fault in turn.
     this.#search = new ScheduleSearch(3 * this.#turns.count(['trials', DENSE_TRIALS.name]));
@@ -162,13 +176,18 @@ export class TrialSource {
     const seed = `${this.#options.seed}-${++this.#drawn}`;
     const random = makeRandom(seed).fork('trial');
     const candidates = this.#listCandidates(leftNs, random);
-    const shared = candidates.filter(({ share }) => share !== QUICK);
-    const quick = candidates.filter(({ share }) => share === QUICK);
-    for (const candidate of [...quick, ...this.#shares.order(shared, this.#scale(DENSE_TRIALS))]) {
+    const allowed = candidates.filter(({ allowedNs }) => allowedNs >= ALLOWANCE_NS_MIN);
+    const shared = allowed.filter(({ share }) => share !== QUICK);
+    const quick = allowed.filter(({ share }) => share === QUICK);
+    const spent = candidates
+      .filter((one) => !allowed.includes(one))
+      .map((one) => ({ ...one, allowedNs: Infinity }));
+    const due = this.#shares.order(shared, this.#scale(DENSE_TRIALS));
+    for (const candidate of [...quick, ...due, ...spent]) {
       const fillNsMax = quick.length > this.#options.jobs.min ? 0 : leftNs;
       const draft = this.#draft(candidate, { seed, leftNs, fillNsMax, random });
       if (draft === undefined) continue;
-      if (candidate.share !== QUICK)
+      if (shared.includes(candidate))
         this.#shares.spend(shared, candidate.name, draft.rounds.lengthNs);
       return this.#complete(candidate, draft, random);
     }
@@ -192,7 +211,13 @@ export class TrialSource {
       const cluster = this.#dropFutileFaults(chosen);
       const state = this.#describeState(cluster, isSingleNode);
       const share = kind.share(state);
-      return share > 0 ? { name, share, kind, cluster, state } : [];
+      // A single node, or a hunt for nothing but storage faults, has little else to test.
+      const isLimited = standard.nodes > 1 && !standard.faults.every(needsFilter);
+      const leftOfGroupNs = isLimited ? this.#allowance.findLeftNs(nameGroup(kind)) : Infinity;
+      // Only storage trials are shortened, because a scenario must not lose its first turn.
+      const isUnspent = !kind.isStorage && leftOfGroupNs + kind.lengthNs / 2 > 0;
+      const allowedNs = isUnspent ? Infinity : leftOfGroupNs;
+      return share > 0 ? { name, share, kind, cluster, state, allowedNs } : [];
     });
   }
 
@@ -216,7 +241,7 @@ export class TrialSource {
   }
 
   #describeMeans(cluster: ClusterChoice, mix?: WorkloadMix): ScenarioMeans {
-    return { ...describeMeans(cluster, this.#options, mix), failsOver: this.failsOver };
+    return describeMeans(cluster, this.#options, this.failsOver, mix);
   }
 
   /** Returns undefined if the kind has no round that fits the rest of the budget. */
@@ -229,9 +254,10 @@ export class TrialSource {
       random,
     }: { seed: string } & Pick<RoundRequest, 'leftNs' | 'fillNsMax' | 'random'>,
   ): TrialDraft | undefined {
-    const { kind, state, share } = candidate;
+    const { kind, state, share, allowedNs } = candidate;
     const { options, space } = this.#options;
-    const isFirst = this.#drawn === 1 && this.#earlier.searchNs === 0;
+    // A store with tiers has no failover to measure, and its first trials choose their own load.
+    const isFirst = this.#drawn === 1 && this.#earlier.searchNs === 0 && !state.means.isTiered;
     const turn = this.#turns.count(['trials', kind.name]);
     const mix = this.#drawMix(candidate, isFirst, random);
     const client = drawClientOptions(this.#profile, mix, isFirst, random);
@@ -252,10 +278,13 @@ export class TrialSource {
       this.#shares.creditNs('quiet end') >= stallNs;
     // Every second trial of a kind omits the faults that activate an excuse, if it has others.
     const omitsExcuses = share !== QUICK && turn % 2 === 0;
-    const clusters = [
-      ...(omitsExcuses ? [dropExcusingFaults(candidate.cluster, mix)] : []),
+    const omitsRepairs = turn % 2 === (kind.startsWithoutRepairs ? 0 : 1);
+    const plain = omitsRepairs ? dropRepairingFaults(candidate.cluster) : candidate.cluster;
+    const clusters = new Set([
+      ...(omitsExcuses ? [dropExcusingFaults(plain, mix)] : []),
+      plain,
       candidate.cluster,
-    ];
+    ]);
     for (const cluster of clusters) {
       const reservedNs = this.#quietTimes.offer(mix, cluster.faults, leftNs) ?? 0;
       // The first trial must reach every node, however short the budget is.
@@ -263,7 +292,7 @@ export class TrialSource {
         ? Math.max(leftNs - reservedNs, 2 * kind.lengthNs)
         : leftNs - reservedNs - (isQuiet ? stallNs : 0);
       const request = {
-        ...this.#describeRounds(kind, cluster, mix, timeNs),
+        ...this.#describeRounds(candidate, cluster, mix, timeNs),
         turn,
         fillNsMax,
         random,
@@ -272,7 +301,7 @@ export class TrialSource {
       if (drawn.length === 0 && (kind !== DENSE_TRIALS || cluster !== candidate.cluster)) continue;
       const rounds = chainRounds(isFirst ? drawn : this.#addLeaseSteps(drawn, request), {
         context: request.context,
-        leftNs: leftNs - reservedNs,
+        leftNs: Math.min(allowedNs, leftNs - reservedNs),
         isQuick: share === QUICK,
         areFaultsNamed: space.nemesis !== undefined,
         provenKinds: this.#provenKinds,
@@ -326,7 +355,17 @@ export class TrialSource {
       : turns.order(modes, (mode) => modeKey(subject, mode));
     // Every second trial of a kind that needs many writes has the other workloads too.
     const isPlain = kind.purpose === 'writes' && turns.count(['trials', kind.name]) % 2 === 0;
+    const isFree = this.#drawn % FREE_MIX_PERIOD === 0;
+    const leads = kind.purpose === 'transactions' || state.means.isTiered;
     const request = {
+      transactions:
+        kind.purpose === 'contention'
+          ? 'in-turn'
+          : leads
+            ? 'first'
+            : isFree
+              ? 'in-turn'
+              : 'included',
       purpose: isFirst ? 'calibration' : isPlain ? 'writes' : 'any',
       readMode,
       clients: options.concurrency === undefined ? undefined : sumLoads(space.base).concurrency,
@@ -379,13 +418,13 @@ export class TrialSource {
     ];
     const taken = this.#turns.take([...certain, ...listPlannedTurns(trial, state)]);
     this.#planned.set(trial, { kind, taken, certain });
+    this.#allowance.begin(trial, nameGroup(kind), draft.rounds.lengthNs);
     return trial;
   }
 
   /** Records the result of a trial, and returns the number of new cluster states. */
   learn(trial: Trial, result: TrialResult): number {
     const { record, exit, workloads } = result;
-    const { options } = trial;
     const { kind, taken, certain } = defined(this.#planned.get(trial), 'the trial was not drawn');
     const isSingleNode = kind.isSingleNode === true;
     const performed = [
@@ -396,6 +435,7 @@ export class TrialSource {
       ...listPerformedTurns(trial, result, { isSingleNode }),
     ];
     this.#turns.settle(taken, performed, Date.now());
+    this.#allowance.end(trial, result.seconds * SECOND);
     this.#needsPeers ||= isSingleNode && !hasResult(result);
     if (record === undefined) return 0;
     const events = parseClusterLog(record.paths.cluster);
@@ -405,7 +445,7 @@ export class TrialSource {
       const isRequired = trial.faults[fault] !== undefined && !trial.faults[fault].isOptional;
       if (outcome === 'injected' && isRequired) this.#provenKinds.add(name);
     }
-    this.#profile.learn(record, workloads, options, events);
+    this.#profile.learn(record, workloads, trial, events);
     const sites = record.statistics && readRunSites(record);
     if (sites !== undefined) {
       this.#filtered[sites.sites.length > 0 ? 'withSites' : 'withoutSites']++;
@@ -442,7 +482,7 @@ export class TrialSource {
   }
 
   #describeRounds(
-    kind: TrialKind,
+    { kind, allowedNs }: Candidate,
     cluster: ClusterChoice,
     mix: WorkloadMix,
     leftNs: number,
@@ -450,11 +490,12 @@ export class TrialSource {
     const { faultsAtOnce = DEFAULT_FAULTS_AT_ONCE, faultDuration, space, options } = this.#options;
     const means = this.#describeMeans(cluster, mix);
     const [unitNs, normalNs] = [this.#unitNs, this.#scale(kind)];
-    const { okPerSecond, startupNs = 0, auditNs } = this.#profile.measurements;
+    const { okPerSecond, startupNs = 0, auditNs, noiseMax } = this.#profile.measurements;
+    const isLast = leftNs <= LAST_TRIAL_LENGTHS_MAX * normalNs;
     const limits = {
       faults: cluster.faults,
       unitNs,
-      endNs: leftNs <= LAST_TRIAL_LENGTHS_MAX * normalNs ? leftNs : Math.min(normalNs, leftNs / 2),
+      endNs: Math.min(allowedNs, isLast ? leftNs : Math.min(normalNs, leftNs / 2)),
       faultsAtOnce: means.mayOverlap ? faultsAtOnce : 1,
       faultDuration,
     };
@@ -464,7 +505,7 @@ export class TrialSource {
         : Math.max(SCENARIO_FAILOVER_NS_MIN, this.#profile.expectedFailoverNs ?? unitNs);
     const writesPerSecond = okPerSecond && (1 - WRITING_READ_SHARE) * okPerSecond;
     return {
-      context: { ...means, limits, failoverNs, startupNs, writesPerSecond },
+      context: { ...means, limits, failoverNs, startupNs, writesPerSecond, noiseMax },
       leftNs,
       auditNs:
         options.audit === false ? 0 : (auditNs ?? (2 * cluster.nodes + 1) * (unitNs + SECOND)),
@@ -474,6 +515,8 @@ export class TrialSource {
     };
   }
 }
+
+const nameGroup = ({ isStorage, name }: TrialKind): string => (isStorage ? 'storage' : name);
 
 const hasResult = ({ exit }: Pick<TrialResult, 'exit'>): boolean =>
   ['passed', 'failed'].includes(classifyRunExit(exit));

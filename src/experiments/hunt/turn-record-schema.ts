@@ -29,5 +29,6 @@ export const TURN_RECORD_SCHEMA: z.ZodType<TurnRecord> = z.object({
     okPerSecond: MEASUREMENT_SCHEMA,
     startupNs: MEASUREMENT_SCHEMA,
     auditNs: MEASUREMENT_SCHEMA,
+    noiseMax: z.number().min(0.001).max(0.5).optional(),
   }),
 });

@@ -18,6 +18,8 @@ export interface StoreMeasurements {
   readonly okPerSecond?: number | undefined;
   readonly startupNs?: number | undefined;
   readonly auditNs?: number | undefined;
+  /** See `ScenarioContext.noiseMax`. */
+  readonly noiseMax?: number | undefined;
 }
 
 /** Everything that a hunt needs to continue the work of earlier hunts. */

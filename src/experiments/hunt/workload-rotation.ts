@@ -5,6 +5,9 @@ import type { SearchSpace, WorkloadChoice } from './space.ts';
 /** With more workloads, each would have too few operations to keep its keys contended. */
 const WORKLOADS_PER_TRIAL_MAX = 4;
 
+/** Transactions take several round trips, so each workload needs more of the clients. */
+const WORKLOADS_WITH_TRANSACTIONS_MAX = 3;
+
 /** Further workloads with the same operations would cost more than they add. */
 const SIMILAR_MAX = 2;
 
@@ -14,6 +17,8 @@ export type WorkloadMix = readonly [WorkloadChoice, ...WorkloadChoice[]];
 export interface WorkloadRequest {
   /** A `calibration` begins with the default workload. For `writes`, two workloads with plain writes fill a log soonest. */
   readonly purpose: 'calibration' | 'writes' | 'any';
+  /** Whether a workload that writes several keys at once leads the mix, is part of it, or only takes its turns. */
+  readonly transactions: 'first' | 'included' | 'in-turn';
   readonly readMode: string;
   /** The value of `--concurrency`. Each workload needs two clients. */
   readonly clients: number | undefined;
@@ -24,7 +29,7 @@ export interface WorkloadRequest {
 /** Takes the workloads that have waited longest, and mixes those with different operations. */
 export function drawWorkloadMix(
   { workloads, isWorkloadOpen }: SearchSpace,
-  { purpose, readMode, clients = Infinity, order }: WorkloadRequest,
+  { purpose, transactions, readMode, clients = Infinity, order }: WorkloadRequest,
   random: SeededRandomGenerator,
 ): WorkloadMix {
   const hasMode = ({ system }: WorkloadChoice): boolean => system.readMode === readMode;
@@ -38,11 +43,19 @@ export function drawWorkloadMix(
     .toSorted((a, b) => a.position - b.position)
     .map(({ choice }) => choice);
   const due = order(isPlain ? interleaved.filter(hasMarkers) : interleaved);
-  const first = defined(isFirst ? groups.flat()[0] : due[0], 'no workload is supported');
+  const writers = order(interleaved.filter(({ workload }) => workload.writesSeveralKeys));
+  // Only a list shows every lost, repeated and reordered write.
+  const revealing = writers.find(({ workload }) => workload.model === 'list-append') ?? writers[0];
+  const leading = transactions === 'first' && !isPlain ? revealing : undefined;
+  const first = defined(
+    isFirst ? groups.flat()[0] : (leading ?? due[0]),
+    'no workload is supported',
+  );
   const mix: [WorkloadChoice, ...WorkloadChoice[]] = [first];
   // Without a leader, the first trial hits every node, and lasts too long for a single workload.
   const isAlone = !first.canShare || (isFirst && first.system.target.hasLeader === true);
-  const openMax = Math.min(isPlain ? 2 : WORKLOADS_PER_TRIAL_MAX, Math.floor(clients / 2));
+  const most = leading === undefined ? WORKLOADS_PER_TRIAL_MAX : WORKLOADS_WITH_TRANSACTIONS_MAX;
+  const openMax = Math.min(isPlain ? 2 : most, Math.floor(clients / 2));
   const sizeMax = !isWorkloadOpen ? Infinity : isAlone ? 1 : openMax;
   const isCovered = (one: WorkloadChoice): boolean =>
     groups.some(
@@ -50,12 +63,16 @@ export function drawWorkloadMix(
         group.includes(one) && mix.filter((other) => group.includes(other)).length >= SIMILAR_MAX,
     );
   while (mix.length < sizeMax) {
-    const free = due.filter(
-      (one) => one.canShare && !mix.includes(one) && !(isWorkloadOpen && isCovered(one)),
-    );
+    const isFree = (one: WorkloadChoice): boolean =>
+      one.canShare && !mix.includes(one) && !(isWorkloadOpen && isCovered(one));
+    const free = due.filter(isFree);
+    const lacksWriter = transactions !== 'in-turn' && !mix.some((one) => writers.includes(one));
     // A scenario must not miss a bug for lack of marker keys.
     const isLastChance = mix.length === sizeMax - 1 && !mix.some(hasMarkers);
-    const other = (isLastChance ? free.find(hasMarkers) : undefined) ?? free[0];
+    const other =
+      (lacksWriter ? writers.find(isFree) : undefined) ??
+      (isLastChance ? free.find(hasMarkers) : undefined) ??
+      free[0];
     if (other === undefined) break;
     mix.push(other);
   }

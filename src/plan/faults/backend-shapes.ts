@@ -29,7 +29,7 @@ export function adaptShapesToBackends(target: Target, nemesis: Nemesis): readonl
     const safe = (servers ?? []).filter(({ survivesKill }) => survivesKill || kind === pause.kind);
     return [...shapes, ...build(safe.map(({ role }) => `role=${role}`))];
   }
-  const roles = listBackendRoles(target.roles);
+  const roles = listBackendRoles(target);
   const own = build(roles.flatMap((role) => LINK_SHAPES.get(kind)?.map((one) => one + role) ?? []));
   if (own.length === 0) return shapes;
   if (servers === undefined)

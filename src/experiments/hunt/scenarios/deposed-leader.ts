@@ -11,9 +11,7 @@ import { isPartition } from '../../../plan/faults/drawable-faults.ts';
 export const deposedLeader: HuntScenario = {
   name: 'deposed-leader',
   load: 'any',
-  findMissingMeans: (means) =>
-    findMissingFailover(means) ??
-    (means.failsOver === false ? 'a store that fails over' : undefined),
+  findMissingMeans: findMissingFailover,
   draw(schedule) {
     const { context, random } = schedule;
     const shape = schedule.vary('leader', 'leader-minority');

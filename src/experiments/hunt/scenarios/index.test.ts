@@ -6,6 +6,7 @@ const listNames = (retainedWrites: number) =>
   orderScenarios(listScenarios({ system: { target: makeRaftTarget() } }), {
     retainedWrites,
     hasLeader: true,
+    isTiered: false,
   }).map(({ name }) => name);
 
 test('a long log moves the scenario that needs a snapshot to the end, and keeps the order of the others', () => {

@@ -3,12 +3,15 @@ import type { ConsistencyPromise, Target } from '../../../contracts/target.ts';
 import { listBackendRoles } from '../../../lib/roles.ts';
 import { clockStep, leaseSteps } from './clock-step.ts';
 import { deposedLeader } from './deposed-leader.ts';
+import { directedCuts } from './directed-cuts.ts';
 import { followerBehindSnapshot } from './follower-behind-snapshot.ts';
 import { interruptedElection } from './interrupted-election.ts';
 import { laggingFollower } from './lagging-follower.ts';
 import { lateMessages } from './late-messages.ts';
 import { leaderSuccession } from './leader-succession.ts';
+import { longOutage } from './long-outage.ts';
 import { missedWrites } from './missed-writes.ts';
+import { noisyConnections } from './noisy-connections.ts';
 import { outdatedMinority } from './outdated-minority.ts';
 import { restartAll } from './restart-all.ts';
 import { returningLeader } from './returning-leader.ts';
@@ -40,12 +43,17 @@ const STORE_SCENARIOS: readonly HuntScenario[] = [
   restartAll,
   outdatedMinority,
   missedWrites,
+  longOutage,
+  noisyConnections,
+  directedCuts,
 ];
 
 /** Outlasting a longer log takes the time of several scenarios, which therefore go first. */
 const LONG_LOG_WRITES = 3_000;
 
 const LINK_SCENARIOS = [lostResponses, pausedInstance, cutLinks];
+/** Noise and directed cuts also break links, so a store with tiers starts with the outages. */
+const TIER_SCENARIOS = [serverOutage, pausedInstance, lostResponses, cutLinks];
 
 export const HUNT_SCENARIOS: readonly HuntScenario[] = [
   ...STORE_SCENARIOS,
@@ -71,17 +79,26 @@ export function listScenarios({
 /** Returns the scenarios in the order of their first turns. See `SnapshotTraits.retainedWrites`. */
 export function orderScenarios(
   scenarios: readonly HuntScenario[],
-  { retainedWrites = 0, hasLeader }: Pick<ScenarioMeans, 'retainedWrites' | 'hasLeader'>,
+  means: Pick<ScenarioMeans, 'retainedWrites' | 'hasLeader' | 'isTiered'>,
 ): readonly HuntScenario[] {
-  const hasLongLog = retainedWrites > LONG_LOG_WRITES;
+  const first = [
+    ...(means.isTiered ? TIER_SCENARIOS : []),
+    ...(means.hasLeader ? [] : [missedWrites]),
+  ];
   const rank = (one: HuntScenario): number =>
-    one === missedWrites && !hasLeader ? -1 : Number(hasLongLog && one.needsSnapshot === true);
+    first.includes(one)
+      ? first.indexOf(one) - first.length
+      : Number(hasLongLog(means) && one.needsSnapshot === true);
   return scenarios.toSorted((a, b) => rank(a) - rank(b));
+}
+
+export function hasLongLog({ retainedWrites = 0 }: Pick<ScenarioMeans, 'retainedWrites'>): boolean {
+  return retainedWrites > LONG_LOG_WRITES;
 }
 
 function listForArchitecture(target: Target): readonly HuntScenario[] {
   if (isLeaderlessService(target)) return [...LINK_SCENARIOS, serverOutage, restartAll];
-  if (listBackendRoles(target.roles).length === 0) return STORE_SCENARIOS;
-  const outage = target.servers === undefined ? [] : [serverOutage];
-  return STORE_SCENARIOS.toSpliced(1, 0, ...LINK_SCENARIOS, ...outage);
+  if ((target.roles?.length ?? 0) < 2) return STORE_SCENARIOS;
+  const onLinks = listBackendRoles(target).length > 0 ? LINK_SCENARIOS : [];
+  return STORE_SCENARIOS.toSpliced(1, 0, ...onLinks, serverOutage);
 }

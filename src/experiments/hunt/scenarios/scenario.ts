@@ -2,6 +2,7 @@ import type { InjectedFault } from '../../../contracts/evidence.ts';
 import type { NodeId } from '../../../contracts/names.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
 import type { SeededRandomGenerator } from '../../../lib/prng.ts';
+import { type NodeRole, parseRoleName } from '../../../lib/roles.ts';
 import type { AuditRecord } from '../../../results/audit.ts';
 import {
   drawLogUniform,
@@ -27,6 +28,8 @@ const RECOVERY_NS_MIN = 500 * MILLISECOND;
 /** The delay of all links starts before the first fault, and has a lane of its own. */
 const DELAY_LEAD_NS = 300 * MILLISECOND;
 const DELAY_LANE = 9;
+/** On loopback, few requests are in flight when a fault starts. This delay multiplies their number. */
+const WIDENING_DELAY_NS = 5 * MILLISECOND;
 const SINGLE_NODE_SERVICE_NS = 1_000 * MILLISECOND;
 
 /** The faults that the scenarios of a cluster can use. */
@@ -44,6 +47,12 @@ export interface ScenarioMeans {
   readonly failsOver?: boolean | undefined;
   /** Whether any two of `faults` may be active at once. */
   readonly mayOverlap: boolean;
+  /** False in a running cluster, which gets no long outages. */
+  readonly startsNodes: boolean;
+  /** The roles at which a fault on one node may aim. The servers of a service are not among them. */
+  readonly roles: readonly NodeRole[];
+  /** Whether the store has roles, and no leader that the clients could ask. */
+  readonly isTiered: boolean;
   /** The roles on which the other nodes depend; see `listBackendRoles`. */
   readonly backends: readonly string[];
   /** Whether the nodes are the instances of a service, which may fail to start without their servers. */
@@ -63,6 +72,8 @@ export interface ScenarioContext extends ScenarioMeans {
   readonly startupNs: number;
   /** The writes per second that the store has shown; undefined before the first trial has ended. */
   readonly writesPerSecond: number | undefined;
+  /** The highest probability of noise, if the store has served too little under the default. */
+  readonly noiseMax: number | undefined;
   /** The number of earlier turns of the scenario. The first turn has the classic form. */
   readonly turn: number;
 }
@@ -85,6 +96,8 @@ export interface HuntScenario {
   readonly needsSnapshot?: true;
   /** Whether the operations of the store could hide the bugs that the scenario exposes. */
   readonly runsAlone?: true;
+  /** Whether the clients must wait for longer than each fault lasts, and so receive late responses. */
+  readonly isPatient?: true;
   /** Whether the turns are short, and a trial has as many as fit. */
   readonly isRepeated?: true;
   /** Returns what the scenario lacks in this cluster, such as `partitions`. */
@@ -99,14 +112,16 @@ type FaultDetails = Partial<Omit<TrialFault, 'kind' | 'shape' | 'durationNs'>>;
 
 /** Returns a fault of the first kind that has one of the shapes, which are in order of preference. */
 export function findFault(
-  { faults, hasLeader, nodes }: ScenarioMeans,
+  { faults, hasLeader, nodes, roles }: ScenarioMeans,
   kinds: readonly FaultPredicate[],
   ...shapes: readonly string[]
 ): FaultChoice | undefined {
   const candidates = kinds.flatMap((isKind) =>
     shapes.flatMap((shape) => {
-      // A hunt draws `follower` only by name, but a store that survives `one` survives it too.
-      const isImplied = shape === 'follower' && hasLeader && nodes >= 3;
+      // A hunt draws `follower` and roles only by name, but a store that survives `one` survives them too.
+      const isImplied =
+        (shape === 'follower' && hasLeader && nodes >= 3) ||
+        roles.some(({ name }) => name === parseRoleName(shape));
       const found = faults.find(
         (one) => isKind(one) && (one.shape === shape || (isImplied && one.shape === 'one')),
       );
@@ -126,7 +141,8 @@ export function findMissingIsolation(means: ScenarioMeans, shape: string): strin
 /** Returns what a cluster lacks to replace a leader. */
 export function findMissingFailover(means: ScenarioMeans): string | undefined {
   const missing = findMissingIsolation(means, 'leader');
-  return missing ?? (means.hasFixedPrimary ? 'a store that fails over' : undefined);
+  const neverFailsOver = means.hasFixedPrimary || means.failsOver === false;
+  return missing ?? (neverFailsOver ? 'a store that fails over' : undefined);
 }
 
 /** Returns what a cluster lacks to cut off a leader while its predecessor is still cut off. */
@@ -215,7 +231,7 @@ export class ScenarioSchedule {
       ...(delayNs !== undefined && { delayNs: roundToMilliseconds(delayNs) }),
       ...(afterNs !== undefined && { afterNs: roundToMilliseconds(afterNs) }),
       ...(provocationNs !== undefined && { provocationNs: roundToMilliseconds(provocationNs) }),
-      seed: String(this.random.integer(0, 999_999)),
+      seed: details?.seed ?? String(this.random.integer(0, 999_999)),
     });
   }
 
@@ -256,6 +272,11 @@ export class ScenarioSchedule {
   /** Accounts for the time that the last fault will probably wait beyond its duration. */
   expectExtension(ns: number): void {
     this.#extensionNs += ns;
+  }
+
+  /** Delays all links a little until now, so that each fault meets many requests in flight. */
+  widenRoundTrips(): void {
+    this.delayAllLinks(WIDENING_DELAY_NS / this.context.failoverNs);
   }
 
   /** Delays all links by a share of the failover time, from `fromNs` until now. */

@@ -1,6 +1,14 @@
-/** The scenarios for nodes that depend on a server, such as the instances of a service. */
+/** The scenarios for nodes that depend on others: the instances of a service, or the frontends of a store. */
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
-import { drawLogUniform, type FaultPredicate, isKill, isPause } from '../schedules.ts';
+import { parseRoleName } from '../../../lib/roles.ts';
+import {
+  drawLogUniform,
+  type FaultPredicate,
+  isDelay,
+  isKill,
+  isPause,
+  isReset,
+} from '../schedules.ts';
 import { type FaultChoice, findFault, type HuntScenario, type ScenarioMeans } from './scenario.ts';
 import { isPartition } from '../../../plan/faults/drawable-faults.ts';
 
@@ -11,9 +19,8 @@ const RECOVERY_NS_MAX = 20 * SECOND;
 const VARIED_DURATION = { min: 0.5, max: 3 };
 /** Gong does not know the lease times of a service, so its pauses span the common short ones. */
 const PAUSES_NS = [2 * SECOND, 2 * SECOND, 6 * SECOND, 2 * SECOND];
-
-const isReset: FaultPredicate = ({ effects }) => effects.includes('resets-connections');
-const isDelay: FaultPredicate = ({ effects }) => effects.includes('adds-latency');
+/** The nodes of a store often retry for several seconds before they report an error. */
+const SERVER_PAUSE_NS = { ofService: 2 * SECOND, ofStore: 4 * SECOND };
 
 type TimedFault = readonly [fault: FaultChoice | undefined, durationNs: number];
 
@@ -27,6 +34,7 @@ function defineScenario(
   return {
     name,
     load: 'any',
+    isPatient: true,
     findMissingMeans: (means) => (listUsable(means).length > 0 ? undefined : needs),
     draw(schedule) {
       const { context, random } = schedule;
@@ -37,6 +45,8 @@ function defineScenario(
         schedule.add(fault, factor * durationNs, { on: 'write', waitNs: RECOVERY_NS_MAX });
         schedule.atNs += GAP_NS;
       }
+      const stopsNodes = all.some(([fault]) => parseRoleName(fault?.shape ?? '') !== undefined);
+      if (stopsNodes && !context.isService) schedule.widenRoundTrips();
       return schedule.faults;
     },
     hasReachedGoal: ({ faults }) => faults.length > 0,
@@ -67,16 +77,26 @@ export const cutLinks: HuntScenario = defineScenario('cut-links', 'partitions', 
 ]);
 
 /** An instance stops for longer than its locks and leases last, and then continues its work. */
-export const pausedInstance: HuntScenario = defineScenario('paused-instance', 'pauses', (means) =>
-  PAUSES_NS.map((durationNs) => [findFault(means, [isPause], 'one'), durationNs]),
-);
+export const pausedInstance: HuntScenario = defineScenario('paused-instance', 'pauses', (means) => {
+  const shapes = means.roles.filter((one) => one.isFrontend).map(({ name }) => `role=${name}`);
+  return PAUSES_NS.map((durationNs, i) => [
+    findFault(means, [isPause], shapes[i % shapes.length] ?? 'one'),
+    durationNs,
+  ]);
+});
 
-/** Each server is paused, and restarted if its settings keep its data. */
+/** Each server, or a node of each role behind the frontends, is paused, and restarted if it keeps its data. */
 export const serverOutage: HuntScenario = defineScenario(
   'server-outage',
   'a pause or kill of a server',
-  (means) => [
-    ...onEachServer(means, isKill, 'role=', SECOND / 2),
-    ...onEachServer(means, isPause, 'role=', 2 * SECOND),
-  ],
+  (means) => {
+    const { isService, roles } = means;
+    const behind = roles.filter((one) => !one.isFrontend).map(({ name }) => name);
+    const servers = isService ? means : { ...means, backends: behind };
+    const pauseNs = SERVER_PAUSE_NS[isService ? 'ofService' : 'ofStore'];
+    return [
+      ...onEachServer(servers, isKill, 'role=', SECOND / 2),
+      ...onEachServer(servers, isPause, 'role=', pauseNs),
+    ];
+  },
 );

@@ -1,0 +1,58 @@
+import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
+import { drawLogUniform, isKill, isNoise } from '../schedules.ts';
+import { findFault, type HuntScenario, type ScenarioSchedule } from './scenario.ts';
+
+/** The highest probability of a hold or a reset for each chunk. */
+export const NOISE_PROBABILITY_MAX = 0.1;
+/**
+ * The turns take these strengths in order. Strong noise provokes retries of retries. Under mild noise,
+ * a long exchange gets far before it breaks, and a hold may outlast a timeout.
+ */
+const STRENGTHS = [
+  { share: 0.4, holdNs: SECOND },
+  { share: 1, holdNs: SECOND },
+  { share: 0.12, holdNs: 3 * SECOND },
+  { share: 0.6, holdNs: 200 * MILLISECOND },
+  { share: 0.25, holdNs: 5 * SECOND },
+] as const;
+const TURN_NS = 8 * SECOND;
+const KILL_NS = { min: 50 * MILLISECOND, max: SECOND };
+const KILL_INTERVAL_NS = 2.5 * SECOND;
+const KILLS_PER_TURN = 3;
+const NOISE_LANE = 1;
+
+/** Single connections stall or break, while the others work and the nodes of each role restart. */
+export const noisyConnections: HuntScenario = {
+  name: 'noisy-connections',
+  load: 'any',
+  isPatient: true,
+  isRepeated: true,
+  findMissingMeans: (means) => (findFault(means, [isNoise], 'all') ? undefined : 'noise'),
+  draw(schedule) {
+    const { turn, limits, noiseMax = NOISE_PROBABILITY_MAX, mayOverlap } = schedule.context;
+    const { share, holdNs } = STRENGTHS[turn % STRENGTHS.length] ?? STRENGTHS[0];
+    const durationNs = Math.max(SECOND, Math.min(TURN_NS, limits.endNs - schedule.atNs));
+    const endNs = schedule.atNs + durationNs;
+    const probability = Number((share * noiseMax).toPrecision(2));
+    const details = { lane: NOISE_LANE, probability, delayNs: holdNs };
+    schedule.addAlongside(schedule.find([isNoise], 'all'), durationNs, details);
+    // The instance of a service need not be able to start while its connections break.
+    if (mayOverlap && !schedule.context.isService) addKills(schedule, endNs);
+    schedule.atNs = endNs;
+    return schedule.faults;
+  },
+  hasReachedGoal: ({ faults }) => faults.some(({ links }) => (links?.noiseResets ?? 0) > 0),
+};
+
+function addKills(schedule: ScenarioSchedule, endNs: number): void {
+  const { context, random, atNs: startNs } = schedule;
+  const shapes = context.roles.map(({ name }) => `role=${name}`);
+  const first = context.turn * KILLS_PER_TURN;
+  for (let i = 0; i < KILLS_PER_TURN; i++) {
+    const atNs = startNs + (i + 0.4 + 0.3 * random.float()) * KILL_INTERVAL_NS;
+    const durationNs = drawLogUniform(KILL_NS, random);
+    const fault = schedule.find([isKill], shapes[(first + i) % shapes.length] ?? 'one', 'one');
+    const details = { atNs, lane: 0, on: 'write', waitNs: SECOND, isOptional: true } as const;
+    if (atNs + durationNs <= endNs) schedule.addAlongside(fault, durationNs, details);
+  }
+}
