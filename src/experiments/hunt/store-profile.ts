@@ -2,6 +2,7 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { LoadedRunDirectory } from '../../report/index.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
+import { adaptNoise } from './noise-strength.ts';
 import { measureFailoverNs } from './states.ts';
 import type { Trial, TrialWorkload } from './trial.ts';
 import type { StoreMeasurements } from './turn-record.ts';
@@ -15,9 +16,6 @@ const CLIENT_TIMEOUT = { latencies: 10, leastNs: 400 * MILLISECOND, mostNs: 5 * 
 const UNKNOWN_FAILOVER_NS = 2 * SECOND;
 /** The few elections of a calibration may all be quick, so their time is raised towards the mean election timeout. */
 const LUCKY_FAILOVERS = { declaredShare: 0.75, factorMax: 1.3 };
-/** Under noise, a store must complete this rate, or this share of a lower load. */
-const SERVICE_UNDER_NOISE = { perSecond: 10, share: 0.1 };
-const NOISE_PROBABILITY_MIN = 0.002;
 
 /** What the trials so far have shown about the speed of a store. */
 export class StoreProfile {
@@ -70,13 +68,13 @@ export class StoreProfile {
   learn(
     { faults, statistics }: LoadedRunDirectory,
     workloads: readonly TrialWorkload[],
-    { options: { rate }, faults: planned }: Pick<Trial, 'options' | 'faults'>,
+    trial: Pick<Trial, 'options' | 'faults'>,
     events: readonly ClusterEvent[],
   ): void {
     this.failoverNs ??= measureFailoverNs(faults);
     if (statistics !== undefined)
       this.#startupNs = Math.min(this.#startupNs ?? Infinity, statistics.startNs);
-    const peak = rate === undefined ? measurePeakThroughput(workloads) : 0;
+    const peak = trial.options.rate === undefined ? measurePeakThroughput(workloads) : 0;
     if (peak > (this.#okPerSecond ?? 0)) this.#okPerSecond = peak;
     this.#auditNs = measureAuditNs(events) ?? this.#auditNs;
     const medians = (statistics?.rows ?? []).flatMap(({ outcome, latency }) =>
@@ -86,16 +84,7 @@ export class StoreProfile {
     this.#neverFailsOver ||=
       this.failoverNs === undefined &&
       faults.some((one) => one.outcome === 'injected' && one.goal?.isRequired === true);
-    const { perSecond, share } = SERVICE_UNDER_NOISE;
-    const neededPerSecond = Math.min(perSecond, share * Number.parseFloat(rate ?? 'Infinity'));
-    for (const one of faults) {
-      const { probability } = planned[one.fault] ?? {};
-      if (one.outcome !== 'injected' || probability === undefined) continue;
-      const seconds = (one.healedNs - one.startedNs) / SECOND;
-      if (one.victimOperations.ok >= neededPerSecond * seconds) continue;
-      const lowered = Math.min(this.#noiseMax ?? Infinity, probability / 2);
-      this.#noiseMax = Math.max(NOISE_PROBABILITY_MIN, lowered);
-    }
+    this.#noiseMax = adaptNoise(this.#noiseMax, trial, faults);
   }
 
   /**

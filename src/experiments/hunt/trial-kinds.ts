@@ -16,7 +16,7 @@ import {
 import { deposedLeader } from './scenarios/deposed-leader.ts';
 import { directedCuts } from './scenarios/directed-cuts.ts';
 import { followerBehindSnapshot } from './scenarios/follower-behind-snapshot.ts';
-import { hasLongLog } from './scenarios/index.ts';
+import { hasLongLog, TIER_SCENARIOS } from './scenarios/index.ts';
 import { longOutage } from './scenarios/long-outage.ts';
 import { noisyConnections } from './scenarios/noisy-connections.ts';
 import type { HuntScenario, ScenarioMeans } from './scenarios/scenario.ts';
@@ -28,7 +28,7 @@ export const QUICK: number = Infinity;
 /** Earlier hunts count towards this time. */
 const LATE_NS = 120 * SECOND;
 /** A trial of this length is worth its start and its checks. */
-const FILLED_NS = 22 * SECOND;
+const FILLED_NS = 26 * SECOND;
 
 /** The state of a hunt, as one kind of trial sees it. */
 export interface HuntState {
@@ -230,6 +230,7 @@ const scenarioTrials = defineScenarioKind(
     share(state) {
       const { hasLeader, isTiered } = state.means;
       if (isTiered && !hasHadTrial(state, 'scenarios')) return QUICK;
+      if (isTiered && hasUntried(state, (one) => TIER_SCENARIOS.includes(one))) return 45;
       return (hasUntried(state, isOther) ? 2 : 1) * (hasLeader ? 25 : 14);
     },
   },

@@ -1,9 +1,8 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
+import { NOISE_PROBABILITY } from '../noise-strength.ts';
 import { drawLogUniform, isKill, isNoise } from '../schedules.ts';
 import { findFault, type HuntScenario, type ScenarioSchedule } from './scenario.ts';
 
-/** The highest probability of a hold or a reset for each chunk. */
-export const NOISE_PROBABILITY_MAX = 0.1;
 /**
  * The turns take these strengths in order. Strong noise provokes retries of retries. Under mild noise,
  * a long exchange gets far before it breaks, and a hold may outlast a timeout.
@@ -29,7 +28,7 @@ export const noisyConnections: HuntScenario = {
   isRepeated: true,
   findMissingMeans: (means) => (findFault(means, [isNoise], 'all') ? undefined : 'noise'),
   draw(schedule) {
-    const { turn, limits, noiseMax = NOISE_PROBABILITY_MAX, mayOverlap } = schedule.context;
+    const { turn, limits, noiseMax = NOISE_PROBABILITY.max, mayOverlap } = schedule.context;
     const { share, holdNs } = STRENGTHS[turn % STRENGTHS.length] ?? STRENGTHS[0];
     const durationNs = Math.max(SECOND, Math.min(TURN_NS, limits.endNs - schedule.atNs));
     const endNs = schedule.atNs + durationNs;

@@ -94,9 +94,9 @@ export const serverOutage: HuntScenario = defineScenario(
     const behind = roles.filter((one) => !one.isFrontend).map(({ name }) => name);
     const servers = isService ? means : { ...means, backends: behind };
     const pauseNs = SERVER_PAUSE_NS[isService ? 'ofService' : 'ofStore'];
-    return [
-      ...onEachServer(servers, isKill, 'role=', SECOND / 2),
-      ...onEachServer(servers, isPause, 'role=', pauseNs),
-    ];
+    const kills = onEachServer(servers, isKill, 'role=', SECOND / 2);
+    const pauses = onEachServer(servers, isPause, 'role=', pauseNs);
+    // A store also has its kills under noise, so a short turn must not omit the pauses.
+    return isService ? [...kills, ...pauses] : [...pauses, ...kills];
   },
 );
