@@ -452,7 +452,7 @@ export interface TargetVersions {
 export interface HuntSettings {
   /** The settings of every trial, such as short election timeouts. */
   readonly always?: Readonly<Record<string, string>>;
-  /** Groups of settings, each of which some trials use, such as frequent snapshots. */
+  /** Groups of settings, each of which some trials use, such as frequent snapshots or a short retention time. */
   readonly sometimes?: readonly Readonly<Record<string, string>>[];
 }
 
@@ -568,9 +568,17 @@ export interface TargetTraits {
    * patterns, even if it keeps running.
    */
   readonly fatalPatterns?: readonly RegExp[];
+  /**
+   * A hunt reports how many lines in the logs of its passed trials match each of these patterns. The
+   * counts show whether the trials have reached a rare path of the store.
+   */
+  readonly huntLogPatterns?: readonly RegExp[];
   /** The names of the settings that `connect` applies. With `--endpoints`, any other setting causes a warning. */
   readonly clientSettings?: readonly string[] | undefined;
-  /** Returns the longest time that the store needs to detect a dead leader. Default 5 s. */
+  /**
+   * Returns the longest time that the store needs to detect a dead leader. Default 5 s. Omit it if no
+   * node ever replaces another. A small value shortens the random faults of a hunt.
+   */
   electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
 }
 

@@ -29,16 +29,17 @@ export function addHuntCommand({ program, runTrial, setExit }: CommandContext): 
     nemesis:
       'draw only these faults (default: all that the target survives; none in a running cluster)',
     faultsAtOnce: 'let up to this many faults overlap (default: 3)',
-    faultDuration: 'duration of each fault (default: 0.5 to 6 failover times)',
+    faultDuration:
+      'duration of each fault (default: 0.5 to 6 failover times, and some of several seconds)',
     operationTimeout:
-      'how long a client waits for a response (default: 1.5 or 6 failover times, from 400ms to 5s)',
+      'how long a client waits for a response (default: from 400ms to 5s, and in some trials longer than the faults)',
     keyOps: 'number of operations on a key before a new key replaces it (default: 20 or 200)',
     failoverTimeout:
       'how long a fault or the audit waits for a new leader (default: 10 failover times, at least 5s)',
     audit: 'end each trial with an audit (default: some trials)',
     auditFaults: 'comma-separated faults that the audit may inject (default: those of --nemesis)',
     progressTimeout:
-      'how long a healthy majority may complete no read or no write (default: 15 failover times, at least 10s; 30s while that time is unknown)',
+      'how long a healthy majority may complete no read or no write (default: 15 failover times, at least 10s and two client timeouts; 30s while that time is unknown)',
     protocolChecks: 'check neither the reported roles and terms nor the progress',
     seed: 'seed for drawing the trials',
   });

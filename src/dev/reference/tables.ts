@@ -41,6 +41,7 @@ function formatWorkloads(): readonly string[] {
     formatPlainText(workload.about),
     code(...describeForClients(workload).functions) +
       (workload.inSessions === true ? ', in sessions' : ''),
+    code(describeForClients(workload).model),
     [
       ...(maelstromWorkloads.has(workload.name) ? [code('--bin')] : []),
       ...targetsForWorkload(workload),
@@ -48,9 +49,10 @@ function formatWorkloads(): readonly string[] {
   ]);
   return [
     '`--workload` selects a workload. `gong workloads NAME` shows its settings and the bugs that it detects.\n' +
+      'If a target returns `models` from `promises`, that list must contain the model.\n' +
       'The last column applies to the default read mode and settings of each target.',
     formatMarkdownTable([
-      ['Workload', 'Operations', 'Functions that a target needs', 'Targets'],
+      ['Workload', 'Operations', 'Functions that a target needs', 'Model', 'Targets'],
       ...rows,
     ]),
   ];

@@ -13,10 +13,12 @@ import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
 const TRIAL_OVERHEAD_NS = 4 * SECOND;
 
 export interface PlanRequest extends Partial<
-  Pick<TrialSourceOptions, 'seed' | 'budgetNs' | 'turns' | 'turnOffset'>
+  Pick<TrialSourceOptions, 'seed' | 'budgetNs' | 'turns' | 'turnOffset' | 'faultDuration'>
 > {
   readonly nemesis?: string | undefined;
   readonly trialsMax?: number;
+  /** Returns by how much a trial exceeds its planned time. */
+  readonly findOverrunNs?: (trial: Trial) => number;
   /** The exit code of every trial. */
   readonly exit?: ExitCode;
 }
@@ -57,7 +59,8 @@ export async function planHunt(
       fault,
       election: null,
     }));
-    const tookNs = (parseDuration(trial.options.duration ?? '') ?? 0) + TRIAL_OVERHEAD_NS;
+    const plannedNs = (parseDuration(trial.options.duration ?? '') ?? 0) + TRIAL_OVERHEAD_NS;
+    const tookNs = plannedNs + (request.findOverrunNs?.(trial) ?? 0);
     const seconds = tookNs / SECOND;
     const result = { exit, finding: undefined, why: undefined, workloads: [], seconds };
     source.learn(trial, { ...result, record: { ...record, faults } });

@@ -1,4 +1,4 @@
-import { chmodSync, existsSync, readFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createDiscardingStream } from '../../dev/testing/fake-terminal.ts';
 import { planHunt } from '../../dev/testing/planned-trials.ts';
@@ -176,13 +176,11 @@ test('the operations of a store accompany some turns of a scenario, and are opti
         ? [faults.filter(({ round = 0, shape }) => rounds[round] === name && shape === 'custom')]
         : [],
     );
-  for (const own of listOperations('crash-points').slice(0, 2))
-    expect(new Set(own.map(({ isOptional }) => isOptional))).toEqual(new Set([true]));
-  expect(
-    listOperations('leader-succession')
-      .slice(0, 2)
-      .map(({ length }) => length > 0),
-  ).toEqual([true, false]);
+  for (const name of ['crash-points', 'leader-succession']) {
+    const turns = listOperations(name);
+    expect(new Set(turns.flat().map(({ isOptional }) => isOptional))).toEqual(new Set([true]));
+    expect(turns).toContainEqual([]);
+  }
   expect(listOperations('deposed-leader')[0]).toEqual([]);
   for (const name of ['lagging-follower', 'lease-steps'])
     expect(listOperations(name)[0]).toEqual([]);
@@ -549,4 +547,21 @@ test('contended trials that pass do not outweigh inconclusive trials with faults
   expect(trials.passed).toBeGreaterThan(0);
   expect(reasons[0]?.text).toContain(`apart from ${trials.passed} without faults`);
   expect(exit).toBe(5);
+});
+
+test('a hunt counts the log lines that the target names, in its passed trials', async () => {
+  using sample = await createSampleRunDirectory({});
+  mkdirSync(sample.paths.logsDir, { recursive: true });
+  writeFileSync(`${sample.paths.logsDir}/n9.log`, 'lock expired\nlock expired\nother\n');
+  const record = await readRunRecord(sample.paths.root);
+  const space = await spaceOf({ target: 'raft' });
+  const target = { ...space.base.system.target, huntLogPatterns: [/lock exp/g, /never/] };
+  const exits: ExitCode[] = [0, 5, 0, 64];
+  const rest = { finding: undefined, why: 'scripted', record, workloads: [], seconds: 1 };
+  const result = await hunt([0], {
+    space: { ...space, base: { ...space.base, system: { ...space.base.system, target } } },
+    run: async () => ({ ...rest, exit: exits.shift() ?? 64 }),
+  });
+  expect(result.logLines).toEqual({ 'lock exp': 4, never: 0 });
+  expect(describeHuntResult(result, createDiscardingStream())).toMatch(/log lines +4 × .lock exp/);
 });

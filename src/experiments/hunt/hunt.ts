@@ -14,6 +14,7 @@ import { describeClusterFinding, exitCodeName } from '../../report/index.ts';
 import { classifyRunExit, type SearchRun, tolerateInconclusiveRuns } from '../outcome/run-class.ts';
 import { countInjectedFaults } from './coverage.ts';
 import { waitForIdleCores } from './idle-cores.ts';
+import { LogLineCounts } from './log-line-counts.ts';
 import { dropUnusedFaults, keepFailingWorkload, shrinkAndMeasure } from './reproduce.ts';
 import {
   decideHuntOutcome,
@@ -134,6 +135,7 @@ class Hunt {
   };
   #contendedPasses = 0;
   readonly #passed = new PassedTrials();
+  readonly #logLines: LogLineCounts;
   /** The first trial of each finding. */
   readonly #failures = new Map<string, SavedFailure>();
   readonly #notes = new Set<string>();
@@ -160,6 +162,7 @@ class Hunt {
     this.#request = request;
     this.#scratch = scratch;
     this.#source = new TrialSource(request);
+    this.#logLines = new LogLineCounts(request.space.base.system.target.huntLogPatterns);
     const { resultsDir, suite = 'hunt' } = request;
     this.#evidence = new HuntEvidence({ resultsDir, suite }, (line) =>
       request.observer.print(line),
@@ -220,6 +223,7 @@ class Hunt {
       failoverNs: this.#source.failoverNs ?? null,
       states: this.#source.stateCount,
       ...this.#passed.summarize(this.#trialLog, this.#request, this.#source),
+      ...(this.#logLines.counts && { logLines: this.#logLines.counts }),
       turns: this.#source.toRecord(searchNs),
       findings,
       warning: this.#warning,
@@ -368,6 +372,8 @@ class Hunt {
     if (!isCounted && !hasExcusedViolations(result)) return;
     if (isLast) this.#searchEnded.abort();
     const newStates = isCounted ? this.#source.learn(trial, result) : 0;
+    if (exit === EXIT.pass && result.record !== undefined)
+      await this.#logLines.add(result.record.paths.logsDir);
     const found = isFailed && isCounted ? await this.#saveNewFinding(ended) : undefined;
     const directory = found ?? (await this.#keepIfNotable(ended));
     const subject = describeTrialLoad(trial);

@@ -168,6 +168,8 @@ export interface HuntResult extends OverallOutcome {
   readonly untestedWorkloads?: readonly string[];
   /** The sites of the passed trials; null if none ran under the system call filter. */
   readonly storage?: (SiteCoverage & { readonly unobservedFiles: readonly string[] }) | null;
+  /** The lines in the logs of the passed trials that match each of the target's `huntLogPatterns`. */
+  readonly logLines?: Readonly<Record<string, number>>;
   /** The record from which `--continue` starts. Absent in older results. */
   readonly turns?: TurnRecord;
   readonly findings: readonly HuntFinding[];

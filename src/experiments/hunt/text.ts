@@ -185,7 +185,8 @@ function listGoalRows(scenarios: readonly ScenarioCoverage[], itemsMax: number):
   };
 }
 
-function listDepthRows({ audits, storage, trials }: HuntResult, itemsMax: number): NoteRows {
+function listDepthRows(result: HuntResult, itemsMax: number): NoteRows {
+  const { audits, storage, trials, logLines = {} } = result;
   const untested = storage?.untested.map((site) => `\`${site}\``) ?? [];
   return {
     audits: audits
@@ -201,6 +202,7 @@ function listDepthRows({ audits, storage, trials }: HuntResult, itemsMax: number
           ...describeUnobservedFiles(storage.unobservedFiles),
         ]
       : [],
+    'log lines': Object.entries(logLines).map(([pattern, count]) => `${count} × /${pattern}/`),
   };
 }
 

@@ -33,7 +33,8 @@ test.each(['1', '2', '3'])(
     );
     const deposing = quick.filter(({ rounds }) => rounds?.includes('deposed-leader'));
     expect(deposing.map(({ options }) => options.readMode)).toEqual(['linearizable', 'lease']);
-    expect(quick.filter(({ options }) => options.audit)).toEqual([]);
+    const audited = quick.filter(({ options }) => options.audit);
+    expect(audited.map(({ rounds }) => rounds)).toEqual([['follower-behind-snapshot']]);
   },
 );
 
@@ -58,11 +59,11 @@ test('trials on one node and without faults start after two minutes, and contend
 });
 
 test.each(['1', '2', '3'])(
-  'with the seed %s, four hunts of 90 s with one job continue each other through every scenario',
+  'with the seed %s, five hunts of 90 s with one job continue each other through every scenario',
   async (seed) => {
     let turns: TurnRecord | undefined;
     const all: (readonly Trial[])[] = [];
-    for (const night of [1, 2, 3, 4]) {
+    for (const night of [1, 2, 3, 4, 5]) {
       const planned = await planHunt(RAFT, {
         seed: `${seed}-${night}`,
         budgetNs: 90 * SECOND,

@@ -108,6 +108,7 @@ const TRAIT_PROPERTIES: Record<keyof TargetTraits, keyof typeof TYPE_PREDICATES_
   isHeavy: 'boolean',
   startNsMax: 'positive integer',
   fatalPatterns: 'list of regular expressions',
+  huntLogPatterns: 'list of regular expressions',
   clientSettings: 'list of setting names',
   electionTimeoutNsMax: 'function',
 };

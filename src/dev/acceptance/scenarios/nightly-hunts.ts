@@ -102,7 +102,7 @@ const listUntried = ({ hunts = [] }: NightlyResult): readonly string[] =>
 
 export const nightlyTurns: Scenario = {
   name: 'nightly-turns',
-  promise: 'four nights with 90 s of hunting and one job give every permitted scenario a turn',
+  promise: 'five nights with 90 s of hunting and one job give every permitted scenario a turn',
   needs: ['go'],
   nightlyOnly: 'the number of turns depends on the speed of the machine',
   isLengthy: true,
@@ -117,7 +117,7 @@ export const nightlyTurns: Scenario = {
     );
     project.edit(CONFIG, 'hunt: true', 'hunt: { jobs: 1 }');
     let untried: readonly string[] | undefined;
-    for (let night = 1; night <= (isShort ? 2 : 4); night++) {
+    for (let night = 1; night <= (isShort ? 2 : 5); night++) {
       const result = await project.run('nightly', '--budget', '90s', '--only', 'hunt');
       requireExit(result.exit, 0, describeNight(result));
       const left = listUntried(result);
