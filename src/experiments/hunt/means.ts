@@ -41,7 +41,8 @@ export function describeMeans(
   const voters = clusterKind.nameNodes?.(cluster.nodes) ?? nameNodes(cluster.nodes, target.servers);
   const roles = assignRoles(target.roles, { nodes: voters });
   const replaceableNodes = listReplaceableNodes({ voters, roles });
-  const ofStore = target.servers === undefined ? (target.roles ?? []) : [];
+  const ofStore =
+    target.servers === undefined && clusterKind.startsNodes ? (target.roles ?? []) : [];
   const isTiered =
     target.hasLeader !== true &&
     ofStore.length > 1 &&

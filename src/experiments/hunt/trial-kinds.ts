@@ -26,7 +26,7 @@ import type { TurnKey, Turns } from './turns.ts';
 
 export const QUICK: number = Infinity;
 /** Earlier hunts count towards this time. */
-const LATE_NS = 120 * SECOND;
+export const LATE_NS: number = 120 * SECOND;
 /** A trial of this length is worth its start and its checks. */
 const FILLED_NS = 26 * SECOND;
 

@@ -36,6 +36,7 @@ import {
   contentionKey,
   DENSE_TRIALS,
   type HuntState,
+  LATE_NS,
   modeKey,
   prefersScenarios,
   QUICK,
@@ -211,14 +212,18 @@ export class TrialSource {
       const cluster = this.#dropFutileFaults(chosen);
       const state = this.#describeState(cluster, isSingleNode);
       const share = kind.share(state);
-      // A single node, or a hunt for nothing but storage faults, has little else to test.
-      const isLimited = standard.nodes > 1 && !standard.faults.every(needsFilter);
-      const leftOfGroupNs = isLimited ? this.#allowance.findLeftNs(nameGroup(kind)) : Infinity;
-      // Only storage trials are shortened, because a scenario must not lose its first turn.
-      const isUnspent = !kind.isStorage && leftOfGroupNs + kind.lengthNs / 2 > 0;
-      const allowedNs = isUnspent ? Infinity : leftOfGroupNs;
+      const allowedNs = this.#findAllowedNs(kind, standard, searchNs);
       return share > 0 ? { name, share, kind, cluster, state, allowedNs } : [];
     });
+  }
+
+  /** Only storage trials are shortened. A scenario must not lose its first turn, and later the shares suffice. */
+  #findAllowedNs(kind: TrialKind, { nodes, faults }: ClusterChoice, searchNs: number): number {
+    // A single node, or a hunt for nothing but storage faults, has little else to test.
+    if (nodes === 1 || faults.every(needsFilter)) return Infinity;
+    const leftNs = this.#allowance.findLeftNs(nameGroup(kind));
+    if (kind.isStorage) return leftNs;
+    return searchNs < LATE_NS && leftNs + kind.lengthNs / 2 <= 0 ? 0 : Infinity;
   }
 
   #describeState(cluster: ClusterChoice, isSingleNode: boolean): HuntState {
@@ -355,17 +360,11 @@ export class TrialSource {
       : turns.order(modes, (mode) => modeKey(subject, mode));
     // Every second trial of a kind that needs many writes has the other workloads too.
     const isPlain = kind.purpose === 'writes' && turns.count(['trials', kind.name]) % 2 === 0;
-    const isFree = this.#drawn % FREE_MIX_PERIOD === 0;
-    const leads = kind.purpose === 'transactions' || state.means.isTiered;
+    const isFree = kind.purpose === 'contention' || this.#drawn % FREE_MIX_PERIOD === 0;
+    const leads =
+      kind.purpose === 'transactions' || (state.means.isTiered && kind.purpose !== 'contention');
     const request = {
-      transactions:
-        kind.purpose === 'contention'
-          ? 'in-turn'
-          : leads
-            ? 'first'
-            : isFree
-              ? 'in-turn'
-              : 'included',
+      transactions: leads ? 'first' : isFree ? 'in-turn' : 'included',
       purpose: isFirst ? 'calibration' : isPlain ? 'writes' : 'any',
       readMode,
       clients: options.concurrency === undefined ? undefined : sumLoads(space.base).concurrency,

@@ -53,7 +53,12 @@ const LONG_LOG_WRITES = 3_000;
 
 const LINK_SCENARIOS = [lostResponses, pausedInstance, cutLinks];
 /** Noise and directed cuts also break links, so a store with tiers starts with the outages. */
-export const TIER_SCENARIOS: readonly HuntScenario[] = [serverOutage, pausedInstance, lostResponses, cutLinks];
+export const TIER_SCENARIOS: readonly HuntScenario[] = [
+  serverOutage,
+  pausedInstance,
+  lostResponses,
+  cutLinks,
+];
 
 export const HUNT_SCENARIOS: readonly HuntScenario[] = [
   ...STORE_SCENARIOS,

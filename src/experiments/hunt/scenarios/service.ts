@@ -35,7 +35,10 @@ function defineScenario(
     name,
     load: 'any',
     isPatient: true,
-    findMissingMeans: (means) => (listUsable(means).length > 0 ? undefined : needs),
+    findMissingMeans(means) {
+      if (!means.startsNodes && !means.isService) return 'nodes that Gong starts';
+      return listUsable(means).length > 0 ? undefined : needs;
+    },
     draw(schedule) {
       const { context, random } = schedule;
       const all = listUsable(context);
