@@ -7,6 +7,7 @@ import { cpu } from './cpu.ts';
 import { crashPoint } from './crash-point.ts';
 import { CUSTOM_FAULT_SHAPE } from './custom.ts';
 import { damage } from './damage.ts';
+import { directedLinksCut } from './directed-links.ts';
 import { disk } from './disk.ts';
 import { exec } from './exec.ts';
 import { flap } from './flap.ts';
@@ -15,6 +16,7 @@ import { loss } from './loss.ts';
 import { membership } from './membership.ts';
 import { memory } from './memory.ts';
 import { duplicate, reorder } from './messages.ts';
+import { noise } from './noise.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { power } from './power.ts';
@@ -31,10 +33,19 @@ import { wipe } from './wipe.ts';
  */
 export const nemeses: ReadonlyMap<string, Nemesis> = new Map(
   [partition, disk, power, crashPoint, damage, clock, cpu, memory, kill, pause, slow, reset]
-    .concat([loss, bandwidth, rolling, exec, wipe, membership, transfer, flap])
+    .concat([noise, loss, bandwidth, rolling, exec, wipe, membership, transfer, flap])
     .concat([duplicate, reorder])
     .map((nemesis) => [nemesis.kind, nemesis]),
 );
+
+/** Targets could declare a fault of this name before it was built in. Theirs takes precedence. */
+export const REPLACEABLE_KIND: string = noise.kind;
+
+/** Returns undefined unless the fault is a built-in one. */
+export function lookUpNemesis(fault: Pick<PlannedFault, 'kind' | 'shape'>): Nemesis | undefined {
+  const isReplaced = fault.kind === REPLACEABLE_KIND && fault.shape === CUSTOM_FAULT_SHAPE.shape;
+  return isReplaced ? undefined : nemeses.get(fault.kind);
+}
 
 export function lookUpShape(fault: Pick<PlannedFault, 'kind' | 'shape'>): NemesisShape | undefined {
   const name = fault.shape.startsWith('role=') ? 'one' : fault.shape;
@@ -44,7 +55,7 @@ export function lookUpShape(fault: Pick<PlannedFault, 'kind' | 'shape'>): Nemesi
 
 /** Returns the effects of a fault that has no record of them; none if its kind is unknown. */
 export function lookUpEffects(fault: Pick<PlannedFault, 'kind' | 'shape'>): readonly FaultEffect[] {
-  const nemesis = nemeses.get(fault.kind);
+  const nemesis = lookUpNemesis(fault);
   return nemesis === undefined ? [] : listEffects(nemesis, lookUpShape(fault));
 }
 
@@ -54,6 +65,6 @@ export const evidence: ReadonlyMap<string, EvidenceRequirement> = new Map(
     .flatMap((nemesis) => [...nemesis.shapes, nemesis.buildShapeFromName?.('') ?? []].flat())
     .concat(CUSTOM_FAULT_SHAPE)
     .flatMap((shape) => shape.evidence)
-    .concat(servicesCut, roleTrafficDelayed)
+    .concat(servicesCut, roleTrafficDelayed, directedLinksCut)
     .map((one) => [one.name, one]),
 );

@@ -452,7 +452,7 @@ export interface TargetVersions {
 export interface HuntSettings {
   /** The settings of every trial, such as short election timeouts. */
   readonly always?: Readonly<Record<string, string>>;
-  /** Groups of settings, each of which some trials use, such as frequent snapshots. */
+  /** Groups of settings, each of which some trials use, such as frequent snapshots or a short retention time. */
   readonly sometimes?: readonly Readonly<Record<string, string>>[];
 }
 
@@ -517,9 +517,9 @@ export interface TargetTraits {
   readonly protocol?: 'raft' | undefined;
   /**
    * The faults under which the store keeps its promise, such as `power` or `kill:one`. A hunt draws
-   * these faults, and `partition` usually implies `reset` and `slow`. `wipe` is available only if it is listed,
-   * and `wipe:during-faults` also lets it overlap other faults. Defaults to `['partition', 'kill',
-   * 'pause']`.
+   * these faults, and `partition` usually implies `reset`, `slow` and `noise`. `wipe` is available
+   * only if it is listed, and `wipe:during-faults` also lets it overlap other faults. Defaults to
+   * `['partition', 'kill', 'pause']`.
    */
   readonly survives?: readonly string[] | undefined;
   /** Returns the further faults that the store survives with these settings, such as `power` with `fsync`. */
@@ -568,9 +568,17 @@ export interface TargetTraits {
    * patterns, even if it keeps running.
    */
   readonly fatalPatterns?: readonly RegExp[];
+  /**
+   * A hunt reports how many lines in the logs of its passed trials match each of these patterns. The
+   * counts show whether the trials have reached a rare path of the store.
+   */
+  readonly huntLogPatterns?: readonly RegExp[];
   /** The names of the settings that `connect` applies. With `--endpoints`, any other setting causes a warning. */
   readonly clientSettings?: readonly string[] | undefined;
-  /** Returns the longest time that the store needs to detect a dead leader. Default 5 s. */
+  /**
+   * Returns the longest time that the store needs to detect a dead leader. Default 5 s. Omit it if no
+   * node ever replaces another. A small value shortens the random faults of a hunt.
+   */
   electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
 }
 

@@ -2,8 +2,9 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { LoadedRunDirectory } from '../../report/index.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
+import { adaptNoise } from './noise-strength.ts';
 import { measureFailoverNs } from './states.ts';
-import type { TrialWorkload } from './trial.ts';
+import type { Trial, TrialWorkload } from './trial.ts';
 import type { StoreMeasurements } from './turn-record.ts';
 
 /** A store may stall for this many failover times, and long enough for reconnection backoffs. */
@@ -29,12 +30,14 @@ export class StoreProfile {
   readonly #declaredFailoverNs: number | undefined;
   readonly #earlier: StoreMeasurements;
   #latencyNs: number | undefined;
+  #noiseMax: number | undefined;
   #neverFailsOver = false;
 
   /** @param declaredFailoverNs - the longest election timeout, if the target declares it */
   constructor(declaredFailoverNs: number | undefined, earlier: StoreMeasurements = {}) {
     this.#declaredFailoverNs = declaredFailoverNs;
     this.#earlier = earlier;
+    this.#noiseMax = earlier.noiseMax;
   }
 
   get measurements(): StoreMeasurements {
@@ -44,6 +47,7 @@ export class StoreProfile {
       okPerSecond: this.#okPerSecond ?? okPerSecond,
       startupNs: this.#startupNs ?? startupNs,
       auditNs: this.#auditNs ?? auditNs,
+      noiseMax: this.#noiseMax,
     };
   }
 
@@ -64,13 +68,13 @@ export class StoreProfile {
   learn(
     { faults, statistics }: LoadedRunDirectory,
     workloads: readonly TrialWorkload[],
-    { rate }: ReplayOptions,
+    trial: Pick<Trial, 'options' | 'faults'>,
     events: readonly ClusterEvent[],
   ): void {
     this.failoverNs ??= measureFailoverNs(faults);
     if (statistics !== undefined)
       this.#startupNs = Math.min(this.#startupNs ?? Infinity, statistics.startNs);
-    const peak = rate === undefined ? measurePeakThroughput(workloads) : 0;
+    const peak = trial.options.rate === undefined ? measurePeakThroughput(workloads) : 0;
     if (peak > (this.#okPerSecond ?? 0)) this.#okPerSecond = peak;
     this.#auditNs = measureAuditNs(events) ?? this.#auditNs;
     const medians = (statistics?.rows ?? []).flatMap(({ outcome, latency }) =>
@@ -80,14 +84,16 @@ export class StoreProfile {
     this.#neverFailsOver ||=
       this.failoverNs === undefined &&
       faults.some((one) => one.outcome === 'injected' && one.goal?.isRequired === true);
+    this.#noiseMax = adaptNoise(this.#noiseMax, trial, faults);
   }
 
   /**
    * Returns the timeouts of a trial. Those that depend on a measurement are absent until it exists.
    *
    * @param clientFailovers - the client timeout, in failover times
+   * @param withoutFailoverNs - the client timeout while no failover has been measured
    */
-  chooseTimeouts(clientFailovers: number): ReplayOptions {
+  chooseTimeouts(clientFailovers: number, withoutFailoverNs?: number): ReplayOptions {
     const { failoverNs } = this.measurements;
     const known = [this.failoverNs, this.#declaredFailoverNs].flatMap((ns) => ns ?? []);
     // SAFETY: the store may have become slower since an earlier hunt, which must not count as a stall.
@@ -101,7 +107,11 @@ export class StoreProfile {
     const progressTimeout = inSeconds(scale(PROGRESS_TIMEOUT));
     if (failoverNs === undefined) {
       const failoverTimeout = inSeconds(FAILOVER_TIMEOUT.withoutFailoverNs);
-      return { progressTimeout, ...(this.#neverFailsOver && { failoverTimeout }) };
+      return {
+        progressTimeout,
+        ...(this.#neverFailsOver && { failoverTimeout }),
+        ...(withoutFailoverNs !== undefined && { operationTimeout: inSeconds(withoutFailoverNs) }),
+      };
     }
     const { latencies, leastNs, mostNs } = CLIENT_TIMEOUT;
     const clientNs = Math.max(

@@ -79,7 +79,8 @@ describe.each(PLANNED)('a record of $kind:$shape that is written and read again'
     expect(repeat('planned')).toEqual([{ ...planned, ...point }]);
     // The same seed draws the other parameters again.
     const delayNs = getField(record.value, 'delayNs');
-    const selected = { ...planned, ...TIMES, ...point, delayNs };
+    const probability = getField(record.value, 'probability');
+    const selected = { ...planned, ...TIMES, ...point, delayNs, probability };
     expect(repeat('by-shape')).toEqual([hitsLeader || needsLeader ? selected : recorded]);
   });
 });
@@ -132,3 +133,15 @@ test('faults that were allowed to overlap keep their times, also in the output o
   expect(load(written)).toMatchObject([{ lane: 0 }]);
   expect(load({ faults: [record] })).toMatchObject([{ lane: 0 }]);
 });
+
+test.each(['planned', 'by-shape'] as const)(
+  'a %s repeat keeps the strength of noise',
+  (victims) => {
+    const strength = { probability: 0.25, delayNs: 3 * SECOND };
+    const planned = { kind: 'noise', shape: 'leader', ...TIMES, seed: '1', ...strength };
+    const record = inject(planned);
+    const injected = { ...record, value: Object.assign({}, record.value, strength) };
+    const schedule = toSchedule([injected], { victims, plan: [planned], lookUpShape });
+    expect(load(serializeSchedule(schedule))).toMatchObject([strength]);
+  },
+);
