@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Json } from '../../checker/index.ts';
 import type { Invocation } from '../contracts/client.ts';
-import type { ClientDefinition, Target } from '../contracts/target.ts';
+import type { ClientDefinition } from '../contracts/target.ts';
 import type { WaitingTransaction } from '../contracts/transaction-steps.ts';
 import { planFlat } from '../dev/testing/flat-plan.ts';
 import { SAMPLE_PARSED_RUN_FLAGS } from '../dev/testing/run-flags.ts';
@@ -32,7 +32,7 @@ function connect(...results: Json[]) {
     setup,
   );
   const options = { readMode: 'default', model: 'list-append', inSessions: false };
-  const client = withKeyPrefix(withOptionalSteps(guarded as Target), 'p-').connect('x:', options);
+  const client = withKeyPrefix(withOptionalSteps(guarded), 'p-').connect('x:', options);
   return { received, invoke: (one: WaitingTransaction) => client.invoke(one, 600 * SECOND) };
 }
 

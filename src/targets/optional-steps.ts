@@ -69,6 +69,10 @@ function stepsOf(value: Json): readonly Step[] {
   return Array.isArray(value) ? (value as readonly Step[]) : [];
 }
 
+function keyOf([, key]: Step): string {
+  return typeof key === 'string' ? key : '';
+}
+
 function hasOptionalSteps(invocation: WaitingTransaction): boolean {
   if (!isMultiKeyTransaction(invocation)) return false;
   return invocation.wait !== undefined || stepsOf(invocation.value).some(isRangeReadStep);
@@ -77,7 +81,7 @@ function hasOptionalSteps(invocation: WaitingTransaction): boolean {
 function listSentSteps({ value, wait }: WaitingTransaction, deadlineNs: number): SentStep[] {
   const sent: SentStep[] = [];
   for (const [i, step] of stepsOf(value).entries()) {
-    const [last, key] = [sent.at(-1), String(step[1])];
+    const [last, key] = [sent.at(-1), keyOf(step)];
     if (!isRangeReadStep(step)) sent.push({ type: 'plain', step });
     else if (
       last?.type === 'range' &&
@@ -114,9 +118,7 @@ function toRecordedCompletion(
     const result = results[i] ?? [];
     if (one.type !== 'range') return one.type === 'plain' ? [result] : [];
     const values = valuesByKey(result[2] as readonly RangeRow[], one.bounds, isList);
-    return one.reads.map((read) =>
-      read.with(2, values.get(String(read[1])) ?? (isList ? [] : null)),
-    );
+    return one.reads.map((read) => read.with(2, values.get(keyOf(read)) ?? (isList ? [] : null)));
   });
   return { ...completion, value };
 }

@@ -27,7 +27,11 @@ function makeClient(clock: SimulatedClock, isList: boolean, bug?: Bug): ClientDe
       const [start, startNs] = [latest, clock.now()];
       const writes = new Map<string, Json>();
       const results: Json[] = [];
-      for (const [f, key, input] of value as readonly [string, Json, number][]) {
+      for (const [f, key, input] of value as readonly [
+        string,
+        string | RangeBounds | null,
+        number,
+      ][]) {
         await clock.sleep((f === 'wait' ? input : 2) * MILLISECOND);
         const isDropped = bug === 'drops-old-snapshots' && clock.now() - startNs > RETENTION_NS;
         const view = new Map([...(isDropped ? latest : start), ...writes]);

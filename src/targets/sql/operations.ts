@@ -22,7 +22,7 @@ export const SUPPORTED_MODELS: readonly string[] = [
   ...MICRO_OPS_BY_MODEL.keys(),
 ];
 
-type MicroOperation = readonly [word: string, key: Json, value: Json];
+type MicroOperation = readonly [word: string, key: string | number | RangeBounds, value: Json];
 
 /** Runs the statements of an operation, without BEGIN and COMMIT. */
 export type SqlStatementsRunner = (table: Table) => Promise<Completion>;
