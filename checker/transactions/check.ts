@@ -1,50 +1,21 @@
-import { type Anomaly, violatesLevel } from './anomaly.ts';
+import { violatesLevel } from './anomaly.ts';
 import { IsolationBudget, type TransactionOptions } from './budget.ts';
 import type { CheckContext } from './context.ts';
 import { decideLevels } from './decide-levels.ts';
 import { reportReadsBeforeRetries } from './early-reads.ts';
-import { IsolationFindings, type UnknownReason } from './findings.ts';
+import { IsolationFindings } from './findings.ts';
 import type { TransactionHistory } from './history.ts';
-import {
-  type ByLevel,
-  type Level,
-  needsRealTime,
-  reportedLevels,
-  strongestLevels,
-} from './levels.ts';
+import { type Level, needsRealTime, reportedLevels, strongestLevels } from './levels.ts';
 import { inferListDependencies } from './lists/check.ts';
 import { mergeRangeVerdicts } from './merge-range-verdicts.ts';
 import { inferRegisterDependencies } from './registers/check.ts';
 import { WorkMeter, runTask, type Task } from './task.ts';
 import { ToleranceProof } from './tolerance/prove.ts';
+import type { TransactionVerdict } from './verdict.ts';
 import { VisibilityChecker } from './visibility/check.ts';
 import { type RepeatedValueError, WriteIndex } from './writes.ts';
 
-export type { TransactionOptions };
-
-/** The isolation levels that a transaction history satisfies, and its anomalies. */
-export interface TransactionVerdict {
-  /**
-   * Whether the history satisfies each level, or undefined if the level is undecided. The optional
-   * levels are present only if one of them is `wanted`.
-   */
-  readonly levels: ByLevel<boolean | undefined>;
-  /** The reason for each undecided level. Absent if all levels are decided. */
-  readonly unknownReasons?: Readonly<Partial<Record<Level, UnknownReason>>>;
-  /** The satisfied levels that no other satisfied level implies. */
-  readonly strongest: readonly Level[];
-  /** One example of each kind of anomaly found, the most severe first. */
-  readonly anomalies: readonly Anomaly[];
-  /**
-   * Present with `allow`, unless another forbidden anomaly was found: the names of the other
-   * forbidden anomalies that are not proved absent.
-   */
-  readonly unproven?: readonly string[];
-  /** The numbers of transactions that committed, have an unknown outcome, and aborted. */
-  readonly committed: number;
-  readonly crashed: number;
-  readonly aborted: number;
-}
+export type { TransactionOptions, TransactionVerdict };
 
 /**
  * Decides which isolation levels a transaction history satisfies. A level is reported as violated

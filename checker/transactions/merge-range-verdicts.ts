@@ -1,8 +1,8 @@
 import { type Anomaly, violatesLevel } from './anomaly.ts';
 import type { TransactionOptions } from './budget.ts';
-import type { TransactionVerdict } from './check.ts';
 import { compareBySeverity } from './findings.ts';
 import { impliesLevel, type Level, reportedLevels, strongestLevels } from './levels.ts';
+import type { TransactionVerdict } from './verdict.ts';
 
 interface RangeVerdicts {
   /** The check in which range reads cause anti-dependencies. It may leave repeatable read open. */
