@@ -9,6 +9,8 @@ import { isPartition } from '../../plan/faults/drawable-faults.ts';
 const OVERRUN_MAX = 1.3;
 /** A patient client waits this much longer than the longest fault, for the retries after its heal. */
 const PATIENCE = { marginNs: 2 * SECOND, leastNs: 8 * SECOND };
+/** Patient clients may still wait after the last heal, so the operations without a fault must come first. */
+const PATIENT_LEAD_NS = SECOND;
 
 export interface ChainRequest extends Pick<RoundRequest, 'context' | 'leftNs'> {
   /** Only the end of the budget skips a round of the quick pass. */
@@ -88,7 +90,7 @@ export function chainRounds(drawn: readonly Round[], request: ChainRequest): Dra
   const hasOptional = !areFaultsNamed && first?.isExact === true;
   const isOptional = decideOptional(rounds, context, provenKinds);
   const lengthNs = rounds.reduce((sum, one) => sum + one.lengthNs + ROUND_GAP_NS, 0);
-  let offsetNs = 0;
+  let offsetNs = first?.scenario?.isPatient === true ? PATIENT_LEAD_NS : 0;
   const faults = rounds.flatMap((one, round) => {
     const [startNs, endNs] = [offsetNs, offsetNs + findEndNs(one.faults)];
     offsetNs = endNs + ROUND_GAP_NS;

@@ -37,7 +37,7 @@ const CLOSED_LOOP_CLIENTS = {
   perWorkloadAlone: 8,
 };
 /** The number of patient clients limits the load on a store that is slow, and the rate on one that is fast. */
-const CROWD = { clients: [48, 48, 96], rate: 300 };
+const CROWD = { clients: [48, 48, 96], rate: 240 };
 const CONTENDED_CLIENTS = { least: 24, perWorkload: 8 };
 const SESSIONS_PROBABILITY = 0.5;
 
