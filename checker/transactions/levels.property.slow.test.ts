@@ -37,7 +37,7 @@ test.each(STORED_OBJECT_TYPES)(
   (objects) => {
     const names = compareRangesWithBruteForce(objects, propertyTestRuns(8_000, 20));
     expect([...names]).toEqual(
-      expect.arrayContaining(['repeatable-read', 'monotonic-atomic-view', 'phantom', 'G2-item']),
+      expect.arrayContaining(['repeatable-read', 'causal', 'phantom', 'G2-item']),
     );
   },
 );
