@@ -1,4 +1,5 @@
 import { kill } from '../../../nemesis/kill.ts';
+import { noise } from '../../../nemesis/noise.ts';
 import { partition } from '../../../nemesis/partition.ts';
 import { pause } from '../../../nemesis/pause.ts';
 import { reset } from '../../../nemesis/reset.ts';
@@ -13,6 +14,7 @@ import { listBackendRoles } from '../../lib/roles.ts';
 const LINK_SHAPES: ReadonlyMap<string, readonly string[]> = new Map([
   [partition.kind, ['from=', 'all-from=']],
   [slow.kind, ['from=', 'all-from=']],
+  [noise.kind, ['from=', 'all-from=']],
   [reset.kind, ['from=', 'response-from=', 'all-response-from=']],
 ]);
 
@@ -29,7 +31,7 @@ export function adaptShapesToBackends(target: Target, nemesis: Nemesis): readonl
     const safe = (servers ?? []).filter(({ survivesKill }) => survivesKill || kind === pause.kind);
     return [...shapes, ...build(safe.map(({ role }) => `role=${role}`))];
   }
-  const roles = listBackendRoles(target.roles);
+  const roles = listBackendRoles(target);
   const own = build(roles.flatMap((role) => LINK_SHAPES.get(kind)?.map((one) => one + role) ?? []));
   if (own.length === 0) return shapes;
   if (servers === undefined)
