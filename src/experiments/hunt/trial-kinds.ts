@@ -278,8 +278,11 @@ const contendedTrials: TrialKind = {
   lengthNs: 20 * SECOND,
   notBeforeNs: LATE_NS,
   purpose: 'contention',
-  share: ({ workloads, turns }) =>
-    workloads.some((name) => turns.count(contentionKey(name)) === 0) ? 60 : 2,
+  share(state) {
+    const isDue = state.workloads.some((name) => state.turns.count(contentionKey(name)) === 0);
+    const mustWait = hasHadTrial(state, 'contended') && prefersScenarios(state);
+    return isDue && !mustWait ? 60 : 2;
+  },
   findSubject: () => 'contended',
   draw: () => [],
 };
