@@ -27,8 +27,8 @@ const connectionsDisturbed: EvidenceRequirement = {
     if (noiseHolds + noiseResets > 0) return undefined;
     const expected = 'expected a connection between nodes to be held or reset';
     return forwardedBytes === 0
-      ? `${expected}, but the links carried nothing: the nodes bypass their links or send nothing to each other: see their logs`
-      : `${expected}, but the links carried only ${forwardedBytes} bytes: ${INCREASE_LOAD_HINT}, or a longer --fault-duration`;
+      ? `${expected}, but the links carried nothing: name other links, or see in the logs whether the nodes bypass their links`
+      : `${expected}, but the links carried only ${forwardedBytes} bytes: ${INCREASE_LOAD_HINT}, a longer --fault-duration, or a higher probability in a schedule`;
   },
   describeObserved: ({ links }) =>
     links === undefined

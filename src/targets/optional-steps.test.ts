@@ -79,13 +79,29 @@ test('after a correct range, wrong rows are evidence, except for the end of the 
   expect(await invoke(RANGE)).toEqual({
     type: 'ok',
     value: [
-      inRange('k18', ['the row p-k17, which is outside the range']),
-      inRange('k19', ['two rows with this key']),
+      inRange('k18', ['the unexpected row p-k17']),
+      inRange('k19', ['a second row']),
       inRange('k20', []),
     ],
   });
   await expect(invoke(RANGE)).rejects.toThrow(/a range excludes its end/);
 });
+
+test.each([
+  ['p-k10100000zz', ['the unexpected row p-k10100000zz']],
+  ['p-k10100000.5', ['the unexpected row p-k10100000.5']],
+  ['p-k101000003', []],
+])(
+  'the row %s between the bounds is evidence, unless another epoch has that key',
+  async (key, read) => {
+    const { invoke } = connect([ROW], [[key, [1]]]);
+    for (const one of [WRITE, RANGE]) await invoke(one);
+    expect(await invoke({ f: 'txn', value: [inRange('k10100000')] })).toEqual({
+      type: 'ok',
+      value: [inRange('k10100000', read)],
+    });
+  },
+);
 
 test.each([
   [undefined, 'rangeShare=0.5', /does not support workload.rangeShare/],

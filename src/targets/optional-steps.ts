@@ -5,6 +5,7 @@ import type { Client, Completion } from '../contracts/client.ts';
 import { toDamagedText } from '../contracts/damaged-results.ts';
 import type { ConsistencyPromise, Target } from '../contracts/target.ts';
 import {
+  belongsInRange,
   OPTIONAL_STEPS,
   RANGE_KEYS_MAX,
   type RangeBounds,
@@ -123,7 +124,7 @@ function toRecordedCompletion(
   return { ...completion, value };
 }
 
-/** A repeated row, and one outside the range, become a value that no transaction has written. */
+/** A repeated row, and one that the range does not cover, become a value that no transaction has written. */
 function valuesByKey(
   rows: readonly RangeRow[],
   [from, to]: RangeBounds,
@@ -134,8 +135,8 @@ function valuesByKey(
   const damage = (key: string, text: string): void =>
     void damaged.set(key, isList ? [toDamagedText(text)] : toDamagedText(text));
   for (const [key, value] of rows) {
-    if (key < from || key >= to) damage(from, `the row ${key}, which is outside the range`);
-    else if (values.has(key)) damage(key, 'two rows with this key');
+    if (!belongsInRange(key, [from, to])) damage(from, `the unexpected row ${key}`);
+    else if (values.has(key)) damage(key, 'a second row');
     values.set(key, value);
   }
   return new Map([...values, ...damaged]);

@@ -13,7 +13,7 @@ import { adaptTargetDefinition } from '../../targets/file/load.ts';
 import { UserCodeBoundary } from '../../targets/file/user-code.ts';
 import { performRun } from './run.ts';
 
-type Bug = 'skips-row' | 'drops-old-snapshots';
+type Bug = 'skips-row' | 'drops-old-snapshots' | 'aborts-range' | 'aborts-wait';
 
 const RETENTION_NS = 100 * MILLISECOND;
 const RANGES = ['workload.rangeShare=0.3'];
@@ -33,6 +33,7 @@ function makeClient(clock: SimulatedClock, isList: boolean, bug?: Bug): ClientDe
         number,
       ][]) {
         await clock.sleep((f === 'wait' ? input : 2) * MILLISECOND);
+        if (bug === `aborts-${f}`) return { type: 'fail', error: 'aborted' };
         const isDropped = bug === 'drops-old-snapshots' && clock.now() - startNs > RETENTION_NS;
         const view = new Map([...(isDropped ? latest : start), ...writes]);
         const old = view.get(String(key)) ?? (isList ? [] : null);
@@ -123,6 +124,16 @@ test.each([
   using project = new ScratchProject();
   expect((await run(project, workload, [], bug)).exit).toBe(0);
   expect((await run(project, workload, set, bug)).exit).toBe(1);
+});
+
+test.each([
+  ['range', RANGES],
+  ['wait', WAITS],
+] as const)('a run proves nothing if the store aborts every %s', async (step, set) => {
+  using project = new ScratchProject();
+  const { exit, read } = await run(project, 'list-append', set, `aborts-${step}`);
+  expect(exit).toBe(5);
+  expect(read('cluster.jsonl')).toContain(`committed-${step}`);
 });
 
 test('gong check repeats the result of a run with ranges, and the reports name the range', async () => {

@@ -4,6 +4,7 @@ import type { Phase, PhaseTracker } from '../../analysis/statistics/phase.ts';
 import type { Invocation } from '../../contracts/client.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import type { FinishedOperation } from '../recorder.ts';
+import { OptionalStepGates } from './optional-steps.ts';
 import { checkPhaseGates, type PhaseGateInput } from './phases.ts';
 import { checkGate, type GateResult, hasFailed } from './result.ts';
 import { UndecodedResults } from './undecoded-results.ts';
@@ -39,6 +40,7 @@ export class OperationGates {
   readonly #phases: PhaseTracker;
   readonly #counts: ReadonlyMap<string, OperationTypeCounts>;
   readonly #undecoded = new UndecodedResults();
+  readonly #steps = new OptionalStepGates();
 
   constructor(options: OperationGateOptions, phases: PhaseTracker) {
     this.#options = options;
@@ -49,6 +51,7 @@ export class OperationGates {
   record({ invocation, completion, intendedNs, invokedNs }: FinishedOperation): void {
     const counts = this.#counts.get(invocation.f);
     if (counts === undefined) return;
+    this.#steps.record(invocation, completion);
     if (completion.type === 'ok') {
       counts.ok++;
       counts.okByPhase[this.#phases.classifyOperationPhase(invokedNs)]++;
@@ -115,8 +118,11 @@ export class OperationGates {
       rare.some((one) => one.f === f) ? undefined : enough[i],
       every[i],
     ]);
-    const passed = [...byType, ...applied].flatMap((one) => (one && !hasFailed(one) ? one : []));
-    const failed = [...enough, ...applied, ...every, ...this.#undecoded.gates()].filter(hasFailed);
+    const effective = [...applied, ...this.#steps.gates()];
+    const passed = [...byType, ...effective].flatMap((one) => (one && !hasFailed(one) ? one : []));
+    const failed = [...enough, ...effective, ...every, ...this.#undecoded.gates()].filter(
+      hasFailed,
+    );
     return [...failed, ...rare, ...passed];
   }
 }

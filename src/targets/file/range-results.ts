@@ -1,4 +1,8 @@
-import type { RangeBounds, RangeRow } from '../../contracts/transaction-steps.ts';
+import {
+  belongsInRange,
+  type RangeBounds,
+  type RangeRow,
+} from '../../contracts/transaction-steps.ts';
 import { interpretReadStep, type ReadContext } from './read-results.ts';
 
 /**
@@ -22,8 +26,10 @@ export function interpretRangeRows(
   return rows.map(([key, value]): RangeRow => {
     // A client that includes the end is right about most ranges, so no earlier result clears it.
     if (key === to)
-      throw bad(`has the key ${JSON.stringify(to)} ${where}, but a range excludes its end`);
-    if (!isProven && (key < from || key > to || seen.has(key)))
+      throw bad(
+        `has the key ${JSON.stringify(to)} ${where}, but a range excludes its end; if the client asks for that, the store's scan is wrong`,
+      );
+    if (!isProven && (!belongsInRange(key, [from, to]) || seen.has(key)))
       throw bad(`must have each key of the range at most once ${where}, and no other key`);
     seen.add(key);
     return [key, interpretReadStep(position, value, context, bad, 'range')];
