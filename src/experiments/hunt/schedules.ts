@@ -33,6 +33,8 @@ export const isKill: FaultPredicate = ({ effects, requires }) =>
 export const isPause: FaultPredicate = ({ effects, requires }) =>
   effects.includes('may-pause-node') && requires === 'processes';
 
+export const isClockStep: FaultPredicate = ({ effects }) => effects.includes('steps-clocks');
+
 /** Noise has the effects of both a reset and a delay, but only on single connections. */
 export const isNoise: FaultPredicate = ({ effects }) =>
   effects.includes('resets-connections') && effects.includes('adds-latency');

@@ -9,7 +9,7 @@ import type { WorkloadPlan } from '../../plan/workloads.ts';
 
 /** A waiting transaction may hold locks, so that frequent waits would stall a correct store. */
 const SHARES: Readonly<Record<OptionalStep, readonly number[]>> = {
-  range: [0, 0.3, 0.3, 0.6],
+  range: [0, 0.2, 0.2, 0.5],
   wait: [0, 0.01, 0.02],
 };
 /** Half of the operation timeout limits each wait, so only patient clients wait this long. */

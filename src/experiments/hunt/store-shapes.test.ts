@@ -61,6 +61,29 @@ test('a store with tiers starts with noise, outages and cuts, and has its other 
     );
 });
 
+test('in a store with tiers, crashes meet many commits, a long absence and a clock step', async () => {
+  const trials = await plan(`${TIERS}, survives: ['partition', 'kill', 'pause', 'power', 'clock']`);
+  const [noise, outages, storage] = ['noise', 'quick-outages', 'storage'].map((name) =>
+    trials.filter(({ kind }) => kind === name).slice(0, 1),
+  );
+  for (const { options } of [...noise, ...outages, ...storage])
+    expect(options.set).toContain('workload.keys=32');
+  const step = listFaults(noise).find(({ kind }) => kind === 'clock');
+  const restarts = listFaults(noise).filter(
+    ({ kind, atNs }) => kind === 'kill' && atNs > step.atNs,
+  );
+  expect(new Set(restarts.map(({ shape }) => shape)).size).toBe(3);
+  const absences = listFaults(outages).filter(
+    ({ kind, durationNs }) => kind === 'kill' && durationNs > 5 * SECOND,
+  );
+  expect(absences.map(({ shape }) => shape)).toEqual(['role=shard']);
+  expect(storage[0].options.workload).toBe('list-append');
+  expect(nameFaults(storage)).toEqual(
+    expect.arrayContaining(['power:role=clerk', 'power:role=shard', 'power:all']),
+  );
+  expect(nameFaults(storage)).not.toContain('power:role=front');
+});
+
 test('cuts last from 50 ms to 6 s, and the noise varies', async () => {
   const trials = await plan(TIERS);
   const durationsNs = listFaults(trials.filter(({ kind }) => kind === 'cuts'))

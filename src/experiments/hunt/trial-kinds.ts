@@ -229,13 +229,23 @@ const scenarioTrials = defineScenarioKind(
     purpose: 'any',
     share(state) {
       const { hasLeader, isTiered } = state.means;
-      if (isTiered && !hasHadTrial(state, 'scenarios')) return QUICK;
       if (isTiered && hasUntried(state, (one) => TIER_SCENARIOS.includes(one))) return 45;
       return (hasUntried(state, isOther) ? 2 : 1) * (hasLeader ? 25 : 14);
     },
   },
   isOther,
 );
+
+/** This length fits an outage of each role, including the frontends. */
+const quickOutages: TrialKind = {
+  ...scenarioTrials,
+  name: 'quick-outages',
+  lengthNs: 29 * SECOND,
+  share: (state) =>
+    state.means.isTiered && scenarioTrials.share(state) > 0 && !hasHadTrial(state, 'quick-outages')
+      ? QUICK
+      : 0,
+};
 
 /** Noise lowers the traffic that a cut can catch, so each of the two has its own trials. */
 function defineLinkKind(
@@ -303,9 +313,10 @@ export const TRIAL_KINDS: readonly TrialKind[] = [
   deposedLeaders,
   // Only a store with tiers has these three kinds in its quick pass.
   noiseTrials,
-  scenarioTrials,
+  quickOutages,
   cutTrials,
   quickFaults,
+  scenarioTrials,
   diskTrials,
   quickSnapshot,
   STORAGE_TRIALS,

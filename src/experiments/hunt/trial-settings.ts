@@ -20,6 +20,8 @@ export const WRITING_READ_SHARE = 0.2;
 const READ_SHARES = [0.2, 0.5, 0.9];
 /** At a lower rate for each workload, the highest read share would leave too few writes. */
 const READ_HEAVY_RATE_MIN = 200;
+/** Many busy clients on few keys abort each other, so that a fault interrupts hardly any commit. */
+const CROWDED_KEYS = { first: 32, later: [8, 32] };
 const OPTIONAL_SETTINGS_PROBABILITY = 0.45;
 /** An election timeout should span ten round trips, and its randomization may double it. */
 const ELECTION_ROUND_TRIPS_MIN = 20;
@@ -122,7 +124,15 @@ export function drawSettings(
   const [largeShare] = mix.flatMap(
     (one) => chooseLargeShare({ ...one.system, ...one }, workloads) ?? [],
   );
+  const isCrowded = isWriting || trial?.patienceNs !== undefined;
   const ofWorkloads = {
+    ...(isCrowded &&
+      mix[0].workload.model === 'list-append' &&
+      mix[0].workload.writesSeveralKeys === true && {
+        'workload.keys': String(
+          trial?.hasClassic ? CROWDED_KEYS.first : random.pick(CROWDED_KEYS.later),
+        ),
+      }),
     ...(trial && { ...drawWorkloadSettings(mix, random), 'workload.readShare': String(readShare) }),
     ...(trial && drawStepSettings(mix, random)),
     ...(largeShare !== undefined && { 'workload.largeShare': String(largeShare) }),

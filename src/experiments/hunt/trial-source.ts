@@ -363,9 +363,10 @@ export class TrialSource {
     const isFree = kind.purpose === 'contention' || this.#drawn % FREE_MIX_PERIOD === 0;
     const leads =
       kind.purpose === 'transactions' || (state.means.isTiered && kind.purpose !== 'contention');
+    const plain = kind.isStorage && state.means.isTiered ? 'commits' : 'writes';
     const request = {
       transactions: leads ? 'first' : isFree ? 'in-turn' : 'included',
-      purpose: isFirst ? 'calibration' : isPlain ? 'writes' : 'any',
+      purpose: isFirst ? 'calibration' : isPlain ? plain : 'any',
       readMode,
       clients: options.concurrency === undefined ? undefined : sumLoads(space.base).concurrency,
       order: (choices: readonly WorkloadChoice[]) =>

@@ -6,7 +6,7 @@ import type { SearchSpace, WorkloadChoice } from './space.ts';
 const WORKLOADS_PER_TRIAL_MAX = 4;
 
 /** Transactions take several round trips, so each workload needs more of the clients. */
-const WORKLOADS_WITH_TRANSACTIONS_MAX = 3;
+const WORKLOADS_WITH_TRANSACTIONS_MAX = 2;
 
 /** Further workloads with the same operations would cost more than they add. */
 const SIMILAR_MAX = 2;
@@ -15,8 +15,11 @@ const SIMILAR_MAX = 2;
 export type WorkloadMix = readonly [WorkloadChoice, ...WorkloadChoice[]];
 
 export interface WorkloadRequest {
-  /** A `calibration` begins with the default workload. For `writes`, two workloads with plain writes fill a log soonest. */
-  readonly purpose: 'calibration' | 'writes' | 'any';
+  /**
+   * A `calibration` begins with the default workload. For `writes`, two workloads with plain writes fill a log
+   * soonest. For `commits`, transactions run alone, because each plain write would sync what they have left unsynced.
+   */
+  readonly purpose: 'calibration' | 'writes' | 'commits' | 'any';
   /** Whether a workload that writes several keys at once leads the mix, is part of it, or only takes its turns. */
   readonly transactions: 'first' | 'included' | 'in-turn';
   readonly readMode: string;
@@ -53,7 +56,10 @@ export function drawWorkloadMix(
   );
   const mix: [WorkloadChoice, ...WorkloadChoice[]] = [first];
   // Without a leader, the first trial hits every node, and lasts too long for a single workload.
-  const isAlone = !first.canShare || (isFirst && first.system.target.hasLeader === true);
+  const isAlone =
+    !first.canShare ||
+    (isFirst && first.system.target.hasLeader === true) ||
+    (purpose === 'commits' && leading !== undefined);
   const most = leading === undefined ? WORKLOADS_PER_TRIAL_MAX : WORKLOADS_WITH_TRANSACTIONS_MAX;
   const openMax = Math.min(isPlain ? 2 : most, Math.floor(clients / 2));
   const sizeMax = !isWorkloadOpen ? Infinity : isAlone ? 1 : openMax;

@@ -1,6 +1,6 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { NOISE_PROBABILITY } from '../noise-strength.ts';
-import { drawLogUniform, isKill, isNoise } from '../schedules.ts';
+import { drawLogUniform, isClockStep, isKill, isNoise } from '../schedules.ts';
 import { findFault, type HuntScenario, type ScenarioSchedule } from './scenario.ts';
 
 /**
@@ -18,7 +18,7 @@ const TURN_NS = 8 * SECOND;
 const KILL_NS = { min: 50 * MILLISECOND, max: SECOND };
 const KILL_INTERVAL_NS = 2.5 * SECOND;
 const KILLS_PER_TURN = 3;
-const NOISE_LANE = 1;
+const LANES = { kills: 0, noise: 1, clocks: 2 };
 
 /** Single connections stall or break, while the others work and the nodes of each role restart. */
 export const noisyConnections: HuntScenario = {
@@ -33,10 +33,15 @@ export const noisyConnections: HuntScenario = {
     const durationNs = Math.max(SECOND, Math.min(TURN_NS, limits.endNs - schedule.atNs));
     const endNs = schedule.atNs + durationNs;
     const probability = Number((share * noiseMax).toPrecision(2));
-    const details = { lane: NOISE_LANE, probability, delayNs: holdNs };
+    const details = { lane: LANES.noise, probability, delayNs: holdNs };
     schedule.addAlongside(schedule.find([isNoise], 'all'), durationNs, details);
     // The instance of a service need not be able to start while its connections break.
     if (mayOverlap && !schedule.context.isService) addKills(schedule, endNs);
+    // The step or its heal sets the clocks back, and a node that then restarts must not reissue a timestamp.
+    if (mayOverlap && turn % 2 === 1 && limits.faultsAtOnce > LANES.clocks) {
+      const step = schedule.find([isClockStep], 'all');
+      schedule.addAlongside(step, durationNs, { lane: LANES.clocks, isOptional: true });
+    }
     schedule.atNs = endNs;
     return schedule.faults;
   },
@@ -51,7 +56,13 @@ function addKills(schedule: ScenarioSchedule, endNs: number): void {
     const atNs = startNs + (i + 0.4 + 0.3 * random.float()) * KILL_INTERVAL_NS;
     const durationNs = drawLogUniform(KILL_NS, random);
     const fault = schedule.find([isKill], shapes[(first + i) % shapes.length] ?? 'one', 'one');
-    const details = { atNs, lane: 0, on: 'write', waitNs: SECOND, isOptional: true } as const;
+    const details = {
+      atNs,
+      lane: LANES.kills,
+      on: 'write',
+      waitNs: SECOND,
+      isOptional: true,
+    } as const;
     if (atNs + durationNs <= endNs) schedule.addAlongside(fault, durationNs, details);
   }
 }

@@ -21,6 +21,9 @@ const VARIED_DURATION = { min: 0.5, max: 3 };
 const PAUSES_NS = [2 * SECOND, 2 * SECOND, 6 * SECOND, 2 * SECOND];
 /** The nodes of a store often retry for several seconds before they report an error. */
 const SERVER_PAUSE_NS = { ofService: 2 * SECOND, ofStore: 4 * SECOND };
+const RESTART_NS = SECOND / 2;
+/** The peers of a node go on for this long without it, so that they expire and collect what it has left undecided. */
+const ABSENCE_NS = 7 * SECOND;
 
 type TimedFault = readonly [fault: FaultChoice | undefined, durationNs: number];
 
@@ -94,12 +97,18 @@ export const serverOutage: HuntScenario = defineScenario(
   'a pause or kill of a server',
   (means) => {
     const { isService, roles } = means;
-    const behind = roles.filter((one) => !one.isFrontend).map(({ name }) => name);
-    const servers = isService ? means : { ...means, backends: behind };
-    const pauseNs = SERVER_PAUSE_NS[isService ? 'ofService' : 'ofStore'];
-    const kills = onEachServer(servers, isKill, 'role=', SECOND / 2);
-    const pauses = onEachServer(servers, isPause, 'role=', pauseNs);
-    // A store also has its kills under noise, so a short turn must not omit the pauses.
-    return isService ? [...kills, ...pauses] : [...pauses, ...kills];
+    if (isService)
+      return [
+        ...onEachServer(means, isKill, 'role=', RESTART_NS),
+        ...onEachServer(means, isPause, 'role=', SERVER_PAUSE_NS.ofService),
+      ];
+    const behind = roles.filter((one) => !one.isFrontend);
+    const kills = behind.map(({ name, nodes }): TimedFault => [
+      findFault(means, [isKill], `role=${name}`),
+      nodes === 1 ? RESTART_NS : ABSENCE_NS,
+    ]);
+    const servers = { ...means, backends: behind.map(({ name }) => name) };
+    // A store also has kills under noise, so a short turn must not omit the pauses.
+    return [...onEachServer(servers, isPause, 'role=', SERVER_PAUSE_NS.ofStore), ...kills];
   },
 );

@@ -28,6 +28,10 @@ const STARTUP_NS_MAX = 40 * SECOND;
 /** The expected time for which a fault waits for its site, and for the sites of the recovery. */
 const SITE_WAIT_NS = 1_500 * MILLISECOND;
 const CRASHES_PER_TURN = 3;
+const ROLE_FAILURES_PER_TURN = 8;
+const ROLE_FAILURE_GAP_NS = 700 * MILLISECOND;
+/** On slow links, the steps of a commit lie far apart, and no later step has yet synced the earlier ones. */
+const COMMIT_DELAY_NS = 20 * MILLISECOND;
 /** An isolation that provokes sites lasts for this many writes, within these limits. */
 const PROVOCATION = { writes: 700, leastNs: 600 * MILLISECOND, mostNs: 4 * SECOND, lane: 1 };
 /** The recovered nodes of a store without a leader serve without one of their peers for this long. */
@@ -152,6 +156,23 @@ function addPair(schedule: ScenarioSchedule, shapes: readonly DrawableFault[]): 
     addStorageFault(schedule, shapes[(2 * schedule.context.turn + i) % shapes.length]);
 }
 
+/** No replica hides the loss of one node in a store with tiers, and its peers complete the transactions that it had accepted. */
+function addPowerFailuresOfRoles(schedule: ScenarioSchedule): void {
+  const { roles, turn, startupNs, failoverNs } = schedule.context;
+  const shapes = roles
+    .filter(({ isFrontend }) => !isFrontend)
+    .flatMap(({ name, nodes = CRASHES_PER_TURN }) =>
+      Array.from({ length: nodes }, () => `role=${name}`),
+    );
+  for (let i = 0; i < ROLE_FAILURES_PER_TURN && schedule.hasTime(); i++) {
+    const shape = shapes[(ROLE_FAILURES_PER_TURN * turn + i) % shapes.length] ?? 'one';
+    schedule.addAfterWrite(schedule.find([isPower], shape), CRASH_NS, STARTUP_NS_MAX);
+    schedule.expectExtension(startupNs);
+    schedule.atNs += ROLE_FAILURE_GAP_NS;
+  }
+  schedule.delayAllLinks(COMMIT_DELAY_NS / failoverNs);
+}
+
 /** All nodes lose power just after a write, or at a file operation. */
 export const powerFailures: HuntScenario = {
   name: 'power-failures',
@@ -159,6 +180,7 @@ export const powerFailures: HuntScenario = {
   isRepeated: true,
   findMissingMeans: requireFault(isPower, 'power failures'),
   draw(schedule) {
+    if (schedule.context.isTiered) addPowerFailuresOfRoles(schedule);
     const shapes = ['site-all', 'all', 'site-all', 'site-all', 'all', 'site', 'site-all', 'one'];
     addPair(schedule, listShapes(schedule.context, isPower, ...shapes));
     return schedule.faults;
