@@ -102,6 +102,8 @@ test('nothing waits for a failover in a store with tiers, unless it declares an 
   const trials = await plan(TIERS);
   expect(trials.filter(awaitsFailover)).toEqual([]);
   expect(nameFaults(trials).filter((name) => /leader|follower/.test(name))).toEqual([]);
+  const audits = trials.filter(({ options }) => options.audit);
+  expect(new Set(audits.map(({ options }) => options.auditFaults))).toEqual(new Set(['kill:all']));
   const declared = await plan(`${TIERS}, electionTimeoutNsMax: () => 1e9`);
   expect(declared.findIndex(awaitsFailover)).toBeGreaterThan(2);
 });

@@ -34,12 +34,14 @@ export interface TrialContext {
   readonly options: ReplayOptions;
   readonly profile: StoreProfile;
   readonly turns: Turns;
+  /** Whether the store has tiers and never fails over, so that an audit would wait for a new leader in vain. */
+  readonly lacksLeader: boolean;
 }
 
 /** Returns the options of a trial, and the turns that its settings take. */
 export function drawTrialOptions(
   { seed, cluster, mix, client: drawnClient, rounds, purpose, audit, quietNs }: TrialDraft,
-  { space, options: given, profile, turns }: TrialContext,
+  { space, options: given, profile, turns, lacksLeader }: TrialContext,
   random: SeededRandomGenerator,
 ): { readonly options: ReplayOptions; readonly turns: readonly TurnKey[] } {
   const { progressTimeout, ...client } = addPatience(drawnClient, rounds.patienceNs);
@@ -61,6 +63,7 @@ export function drawTrialOptions(
           ...(given.protocolChecks !== false && progressTimeout && { progressTimeout }),
         }),
     ...toAuditOptions(audit, space, cluster),
+    ...(audit && lacksLeader && { auditFaults: nameRestart(cluster) }),
   };
   const rate = Number.parseFloat(given.rate ?? drawn.rate ?? 'Infinity');
   const later = isFirst ? undefined : { ...rounds, rate, turns };
@@ -78,6 +81,11 @@ function listAuditFaults(named: string, { faults }: ClusterChoice): string {
   );
   const kills = new Set(crashes.flatMap(({ countsAs }) => countsAs ?? []));
   return [...(canUse ? [named] : []), ...kills].join(',') || 'none';
+}
+
+function nameRestart({ faults }: ClusterChoice): string {
+  const restart = faults.find((one) => isKill(one) && one.shape === 'all');
+  return restart === undefined ? 'none' : `${restart.kind}:all`;
 }
 
 /** The user may have named only some faults because the store does not survive the others. */

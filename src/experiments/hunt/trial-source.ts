@@ -392,7 +392,8 @@ export class TrialSource {
 
   /** Takes the turns of a trial. */
   #complete({ kind, state }: Candidate, draft: TrialDraft, random: SeededRandomGenerator): Trial {
-    const context = { ...this.#options, profile: this.#profile, turns: this.#turns };
+    const lacksLeader = state.means.isTiered && state.means.failsOver === false;
+    const context = { ...this.#options, profile: this.#profile, turns: this.#turns, lacksLeader };
     const { options, turns: ofSettings } = drawTrialOptions(draft, context, random);
     const { faults, isExact, rounds = [] } = draft.rounds;
     const trial = {
