@@ -1,5 +1,6 @@
 import type { Json } from '../../checker/index.ts';
 import type { Invocation } from '../contracts/client.ts';
+import type { WaitingTransaction } from '../contracts/transaction-steps.ts';
 import type { Workload, WorkloadOptions } from '../contracts/workload.ts';
 import type { FinishedOperation } from './recorder.ts';
 import type { NodeId } from '../contracts/names.ts';
@@ -100,10 +101,14 @@ function listSteps({ value }: Invocation): readonly (readonly Json[])[] {
   return Array.isArray(value) ? value.filter((step) => Array.isArray(step)) : [];
 }
 
-/** Returns the name, the write and the value of each key that the operation writes. */
-function splitByKey(
-  invocation: Invocation,
-): readonly (readonly [string, Invocation, Json | undefined])[] {
+/**
+ * Returns the name, the write and the value of each key that the operation writes. The writes omit a
+ * wait, because a correct store may abort every transaction that stays open for so long.
+ */
+function splitByKey({
+  wait: _wait,
+  ...invocation
+}: WaitingTransaction): readonly (readonly [string, Invocation, Json | undefined])[] {
   const { f, key, value } = invocation;
   if (f !== 'txn') {
     const isWrite = PLAIN_WRITES.has(f) || CONDITIONAL_WRITES.has(f);
