@@ -5,7 +5,7 @@ import tls from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { certificateFile } from '../../raft/node/testing/identities.ts';
 import { httpResponse, startRawServer } from '../testing/raw-server.ts';
-import { Connection } from './connection.ts';
+import { Connection, serializeRequest } from './connection.ts';
 
 const SECOND = 1_000_000_000;
 /** A generous timeout for requests that are expected to finish. */
@@ -48,6 +48,17 @@ test('headers and body are sent as given, with Content-Length in bytes', async (
   expect(plain).toMatch(/^PUT \/x HTTP\/1\.1\r\nHost: 127\.0\.0\.1:\d+\r\n/);
   expect(plain).toMatch(/Content-Type: application\/json\r\nContent-Length: 4\r\n\r\n"é"$/);
   expect(typed.match(/content-type: .*/gi)).toEqual(['content-type: text/plain']);
+});
+
+test("a signer's Host and Content-Length replace the default ones, and a wrong length is refused", () => {
+  const request = { method: 'PUT', path: '/x', body: 'é' };
+  const headers = { host: 'bucket.test', 'content-length': '2' };
+  expect(serializeRequest({ ...request, headers }, '127.0.0.1:1')).toBe(
+    'PUT /x HTTP/1.1\r\nhost: bucket.test\r\ncontent-length: 2\r\nContent-Type: application/json\r\n\r\né',
+  );
+  expect(() => serializeRequest({ ...request, headers: { 'Content-Length': '1' } }, 'h')).toThrow(
+    'Content-Length is 1, but the body has 2 bytes',
+  );
 });
 
 test('a 1xx response is skipped, and a response without a length ends when the connection closes', async () => {

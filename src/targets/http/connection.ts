@@ -254,7 +254,7 @@ export class Connection implements AsyncDisposable {
 }
 
 /**
- * Returns the text of a request. Some servers must normalize unconventional header case.
+ * Returns the text of a request. The caller's headers replace the default ones. Some servers must normalize unconventional header case.
  *
  * @throws TypeError for an invalid path or header
  */
@@ -265,11 +265,17 @@ export function serializeRequest(
   if (!path.startsWith('/') || INVALID_PATH_CHARS.test(path)) {
     throw new TypeError(`${JSON.stringify(path)} is not a valid HTTP path`);
   }
-  const head = `${method} ${path} HTTP/1.1\r\nHost: ${host}\r\n${headers === undefined ? '' : formatHeaders(headers)}`;
+  const own = headers === undefined ? '' : formatHeaders(headers);
+  const head = `${method} ${path} HTTP/1.1\r\n${/^host:/im.test(own) ? '' : `Host: ${host}\r\n`}${own}`;
+  const bytes = body === undefined ? 0 : Buffer.byteLength(body);
+  const [, stated] = /^content-length:(.*)$/im.exec(own) ?? [];
+  // The server would wait for missing bytes, or read the surplus as the next request.
+  if (stated !== undefined && stated.trim() !== String(bytes))
+    throw new TypeError(`Content-Length is ${stated.trim()}, but the body has ${bytes} bytes`);
   if (body === undefined) return `${head}\r\n`;
-  const isTyped = headers !== undefined && /^content-type:/im.test(head);
-  const type = isTyped ? '' : 'Content-Type: application/json\r\n';
-  return `${head}${type}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
+  const type = /^content-type:/im.test(own) ? '' : 'Content-Type: application/json\r\n';
+  const length = stated === undefined ? `Content-Length: ${bytes}\r\n` : '';
+  return `${head}${type}${length}\r\n${body}`;
 }
 
 /** Connects to the host of an `http:` or `https:` URL. Only the latter uses the TLS options. */
