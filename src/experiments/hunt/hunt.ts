@@ -53,6 +53,8 @@ const TRIAL_STARTUP_NS = 2 * SECOND;
 /** The load ends with the budget. The last trials get this long for their final reads and checks. */
 const GRACE = { leastNs: 45 * SECOND, startups: 5 };
 const BUDGET_POLL_MS = 200;
+/** The first trials of a store with tiers are long and measure nothing, so further ones wait only this long. */
+const TIERS_WARM_UP_MS = 6_000;
 /** If this many trials fail to start and none has succeeded, further ones would fail too. */
 const STARTUP_FAILURES_MAX = 3;
 /** Shrinking gets the rest of the budget, but at least this time or one whole budget. */
@@ -126,7 +128,7 @@ class Hunt {
   readonly #startMs = performance.now();
   readonly #searchEnded = new AbortController();
   readonly #budgetSpent = new AbortController();
-  readonly #firstResult = Promise.withResolvers<void>();
+  readonly #warmedUp = Promise.withResolvers<void>();
   readonly #queue = new KeyedSerialQueue();
   readonly #counts: { -readonly [Name in keyof TrialCounts]: TrialCounts[Name] } = {
     passed: 0,
@@ -184,8 +186,12 @@ class Hunt {
       });
     const workers = Array.from({ length: jobs.max }, (_, i) => startWorker(i >= jobs.min));
     const deadline = setInterval(() => this.#enforceBudget(), BUDGET_POLL_MS);
+    const warmUp = this.#source.isTiered
+      ? setTimeout(this.#warmedUp.resolve, TIERS_WARM_UP_MS)
+      : undefined;
     await this.#evidence.attempt(awaitAllSettled(workers));
     clearInterval(deadline);
+    clearTimeout(warmUp);
     const searchNs = this.#elapsedNs();
     const findings = await this.#shrinkFindings();
     const shrinkNs = this.#elapsedNs() - searchNs;
@@ -261,7 +267,7 @@ class Hunt {
     const admitting = AbortSignal.any([signal, this.#budgetSpent.signal]);
     for (;;) {
       // Nodes that are starting leave cores idle, so only the end of a trial shows that the load is on.
-      if (isExtra) await unlessAborted(this.#firstResult.promise, admitting);
+      if (isExtra) await unlessAborted(this.#warmedUp.promise, admitting);
       // One at a time, so that each measurement includes the trial that the previous one admitted.
       if (isExtra) await this.#queue.run('admit', () => waitForIdleCores(admitting));
       const leftNs = budgetNs - this.#elapsedNs() - this.#startupNs - FINAL_RECOVERY_NS / 2;
@@ -276,7 +282,7 @@ class Hunt {
       await this.#queue.run('record', () =>
         isCutShort ? this.#recordInterruption(ended) : this.#record(ended),
       );
-      this.#firstResult.resolve();
+      this.#warmedUp.resolve();
       if (this.#lastProblem?.number !== number)
         await rm(directory, { recursive: true, force: true });
     }

@@ -63,21 +63,23 @@ test('a store with tiers starts with noise, outages and cuts, and has its other 
 
 test('in a store with tiers, crashes meet many commits, a long absence and a clock step', async () => {
   const trials = await plan(`${TIERS}, survives: ['partition', 'kill', 'pause', 'power', 'clock']`);
-  const [noise, outages, storage] = ['noise', 'quick-outages', 'storage'].map((name) =>
-    trials.filter(({ kind }) => kind === name).slice(0, 1),
-  );
-  for (const { options } of [...noise, ...outages, ...storage])
-    expect(options.set).toContain('workload.keys=32');
+  const findFirst = (name: string) => trials.filter(({ kind }) => kind === name).slice(0, 1);
+  const [noise, storage] = [findFirst('noise'), findFirst('storage')];
+  const outages = findFirst('quick-outages');
+  expect(noise[0]?.options.set).toContain('workload.keys=32');
+  for (const { options } of [...outages, ...storage]) {
+    expect(options.workload).toBe('list-append');
+    expect(options.set).toContain('workload.keys=256');
+  }
   const step = listFaults(noise).find(({ kind }) => kind === 'clock');
   const restarts = listFaults(noise).filter(
-    ({ kind, atNs }) => kind === 'kill' && atNs > step.atNs,
+    ({ kind, atNs }) => kind === 'kill' && atNs > (step?.atNs ?? Infinity),
   );
   expect(new Set(restarts.map(({ shape }) => shape)).size).toBe(3);
   const absences = listFaults(outages).filter(
     ({ kind, durationNs }) => kind === 'kill' && durationNs > 5 * SECOND,
   );
   expect(absences.map(({ shape }) => shape)).toEqual(['role=shard']);
-  expect(storage[0].options.workload).toBe('list-append');
   expect(nameFaults(storage)).toEqual(
     expect.arrayContaining(['power:role=clerk', 'power:role=shard', 'power:all']),
   );

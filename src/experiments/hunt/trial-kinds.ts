@@ -54,7 +54,7 @@ export interface TrialKind {
   /** Whether the trial has one node, although the store normally has several. No replica then hides a loss. */
   readonly isSingleNode?: boolean;
   /** See `WorkloadRequest.purpose`. For `transactions`, a workload that writes several keys leads the mix. */
-  readonly purpose: 'writes' | 'contention' | 'transactions' | 'any';
+  readonly purpose: 'writes' | 'commits' | 'contention' | 'transactions' | 'any';
   /** Whether the trial runs storage faults. These kinds share one `TimeAllowance`. */
   readonly isStorage?: true;
   /** Whether the first trial omits the faults that may repair data. The later ones alternate. */
@@ -240,7 +240,8 @@ const scenarioTrials = defineScenarioKind(
 const quickOutages: TrialKind = {
   ...scenarioTrials,
   name: 'quick-outages',
-  lengthNs: 29 * SECOND,
+  lengthNs: 30 * SECOND,
+  purpose: 'commits',
   share: (state) =>
     state.means.isTiered && scenarioTrials.share(state) > 0 && !hasHadTrial(state, 'quick-outages')
       ? QUICK

@@ -38,11 +38,16 @@ const CLOSED_LOOP_CLIENTS = {
 };
 /** The number of patient clients limits the load on a store that is slow, and the rate on one that is fast. */
 const CROWD = { clients: [48, 48, 96], rate: 240 };
+const SLOW_CROWD = { clients: [96], rate: 120 };
+const FEW_WRITERS = 24;
 const CONTENDED_CLIENTS = { least: 24, perWorkload: 8 };
 const SESSIONS_PROBABILITY = 0.5;
 
-/** The first trial has a `closed` loop, whose throughput limits later rates. A `crowd` of patient clients contends for the keys. */
-type TrialLoad = HuntScenario['load'] | 'closed' | 'crowd';
+/**
+ * The first trial has a `closed` loop, whose throughput limits later rates. A `crowd` of patient clients contends for the keys.
+ * A `slow-crowd` suits slow links. Among `few-writers`, a write stays unsynced for longer.
+ */
+type TrialLoad = HuntScenario['load'] | 'closed' | 'crowd' | 'slow-crowd' | 'few-writers';
 
 export function drawClientOptions(
   profile: StoreProfile,
@@ -99,9 +104,11 @@ export function drawLoad(
   // A single node has no second leader that needs free clients, and its races need contention.
   const isAlone = nodes === 1;
   const clients = hasCostlyClients || isAlone ? costlyClients : cheapClients;
-  if (load === 'crowd') {
-    const concurrency = String(Math.min(clients, random.pick(CROWD.clients)));
-    return isHeavy ? { concurrency } : { concurrency, rate: `${CROWD.rate}/s` };
+  if (load === 'few-writers') return { concurrency: String(FEW_WRITERS) };
+  if (load === 'crowd' || load === 'slow-crowd') {
+    const crowd = load === 'crowd' ? CROWD : SLOW_CROWD;
+    const concurrency = String(Math.min(clients, random.pick(crowd.clients)));
+    return isHeavy ? { concurrency } : { concurrency, rate: `${crowd.rate}/s` };
   }
   const isOpen = load === 'open' || (load === 'any' && !isAlone && random.float() < probability);
   if (!isOpen || isHeavy) {

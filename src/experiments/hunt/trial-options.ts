@@ -19,8 +19,8 @@ export interface TrialDraft {
   /** The result of `drawClientOptions`. */
   readonly client: ReplayOptions;
   readonly rounds: DrawnRounds;
-  /** The first trial has a closed loop and the default settings, because it measures the store. */
-  readonly purpose: 'calibration' | 'contention' | 'faults';
+  /** The first trial has a closed loop and the default settings, because it measures the store. For `commits`, few transactions conflict. */
+  readonly purpose: 'calibration' | 'contention' | 'commits' | 'faults';
   readonly audit: boolean;
   /** The least time without faults at the end. */
   readonly quietNs: number;
@@ -49,7 +49,9 @@ export function drawTrialOptions(
   const isQuiet = quietNs > 0 && rounds.faults.length > 0;
   const isCrowd = rounds.patienceNs !== undefined;
   const anyLoad = isQuiet ? 'closed' : isCrowd ? 'crowd' : 'any';
-  const load = isFirst ? 'closed' : rounds.load === 'any' ? anyLoad : rounds.load;
+  const ofRounds = rounds.load === 'any' ? anyLoad : rounds.load;
+  const isSpread = purpose === 'commits';
+  const load = isFirst ? 'closed' : isSpread ? (isCrowd ? 'slow-crowd' : 'few-writers') : ofRounds;
   const sessions = given.sessions ?? client.sessions;
   const drawn: ReplayOptions = {
     ...(space.base.system.clusterKind.startsNodes && { nodes: String(cluster.nodes) }),
@@ -66,7 +68,7 @@ export function drawTrialOptions(
     ...(audit && lacksLeader && { auditFaults: nameRestart(cluster) }),
   };
   const rate = Number.parseFloat(given.rate ?? drawn.rate ?? 'Infinity');
-  const later = isFirst ? undefined : { ...rounds, rate, turns };
+  const later = isFirst ? undefined : { ...rounds, rate, turns, isSpread };
   const workloads = space.workloads.flat().map(({ workload }) => workload);
   const { set, turns: taken } = drawSettings(mix, given, later, random, workloads);
   const { set: _given, ...fixed } = given;

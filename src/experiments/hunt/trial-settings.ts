@@ -16,6 +16,13 @@ import type { SystemUnderTest } from '../../plan/system.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
+interface LaterTrial extends DrawnRounds {
+  readonly rate: number;
+  readonly turns: Turns;
+  /** Whether the transactions spread over as many keys as possible. */
+  readonly isSpread: boolean;
+}
+
 export const WRITING_READ_SHARE = 0.2;
 const READ_SHARES = [0.2, 0.5, 0.9];
 /** At a lower rate for each workload, the highest read share would leave too few writes. */
@@ -94,7 +101,7 @@ function keepsLeasePromise(
 export function drawSettings(
   mix: WorkloadMix,
   given: ReplayOptions,
-  trial: (DrawnRounds & { readonly rate: number; readonly turns: Turns }) | undefined,
+  trial: LaterTrial | undefined,
   random: SeededRandomGenerator,
   workloads: readonly Workload[],
 ): { readonly set: readonly string[]; readonly turns: readonly TurnKey[] } {
@@ -118,21 +125,15 @@ export function drawSettings(
     .map((group) => withoutUserSettings(system, group))
     .filter((group) => mix.every((one) => keepsLeasePromise(one, group)));
   const mayReadMostly = trial?.load === 'any' && trial.rate >= READ_HEAVY_RATE_MIN * mix.length;
-  const readShare = isWriting
-    ? WRITING_READ_SHARE
-    : random.pick(mayReadMostly ? READ_SHARES : READ_SHARES.slice(0, -1));
+  const readShare =
+    isWriting || trial?.isSpread === true
+      ? WRITING_READ_SHARE
+      : random.pick(mayReadMostly ? READ_SHARES : READ_SHARES.slice(0, -1));
   const [largeShare] = mix.flatMap(
     (one) => chooseLargeShare({ ...one.system, ...one }, workloads) ?? [],
   );
-  const isCrowded = isWriting || trial?.patienceNs !== undefined;
   const ofWorkloads = {
-    ...(isCrowded &&
-      mix[0].workload.model === 'list-append' &&
-      mix[0].workload.writesSeveralKeys === true && {
-        'workload.keys': String(
-          trial?.hasClassic ? CROWDED_KEYS.first : random.pick(CROWDED_KEYS.later),
-        ),
-      }),
+    ...(trial && drawKeyCount(mix, trial, random)),
     ...(trial && { ...drawWorkloadSettings(mix, random), 'workload.readShare': String(readShare) }),
     ...(trial && drawStepSettings(mix, random)),
     ...(largeShare !== undefined && { 'workload.largeShare': String(largeShare) }),
@@ -149,6 +150,25 @@ export function drawSettings(
     ),
     turns: turns.flatMap((group) => mix.map((one) => settingKey(one, group))),
   };
+}
+
+function drawKeyCount(
+  mix: WorkloadMix,
+  trial: LaterTrial,
+  random: SeededRandomGenerator,
+): Settings {
+  const [{ workload }] = mix;
+  const isCrowded = trial.isWriting || trial.patienceNs !== undefined;
+  if (!isCrowded || workload.model !== 'list-append' || workload.writesSeveralKeys !== true)
+    return {};
+  const { first, later } = CROWDED_KEYS;
+  const wanted = trial.isSpread ? Infinity : trial.hasClassic ? first : random.pick(later);
+  const limits = mix
+    .flatMap((one) => one.workload.settings ?? [])
+    .filter(({ name }) => name === 'keys');
+  return limits.length === 0
+    ? {}
+    : { 'workload.keys': String(Math.min(wanted, ...limits.map(({ max }) => max))) };
 }
 
 function drawWorkloadSettings(mix: WorkloadMix, random: SeededRandomGenerator): Settings {

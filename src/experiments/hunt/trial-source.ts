@@ -51,7 +51,7 @@ import { findCommonSettings, WRITING_READ_SHARE } from './trial-settings.ts';
 import { type Trial, TRIAL_WITHOUT_FAULTS_NS, type TrialResult } from './trial.ts';
 import { NO_TURNS, type TurnRecord } from './turn-record.ts';
 import { type TakenTurn, type TurnKey, Turns } from './turns.ts';
-import { drawWorkloadMix, type WorkloadMix } from './workload-rotation.ts';
+import { drawWorkloadMix, type WorkloadMix, type WorkloadRequest } from './workload-rotation.ts';
 import { sumLoads } from '../../plan/run-plan.ts';
 
 /** The time for the faults of a trial grows with the failover time up to this limit. */
@@ -147,6 +147,11 @@ export class TrialSource {
     return this.#options.space.base.system.target.hasLeader === true
       ? undefined
       : this.#profile.failsOver;
+  }
+
+  /** See `ScenarioMeans.isTiered`. */
+  get isTiered(): boolean {
+    return this.#describeMeans(defined(this.#options.space.clusters[0], 'no cluster')).isTiered;
   }
 
   /** Why storage faults cannot test the store, if the trials have shown that. */
@@ -321,7 +326,9 @@ export class TrialSource {
         rounds.lengthNs + quietNs + auditNs <= leftNs &&
         this.#shares.creditNs('audit') >= auditNs;
       const audit = options.audit ?? (rounds.needsAudit || isAuditDue);
-      const purpose = isFirst ? 'calibration' : 'faults';
+      const isForCommits =
+        this.#choosePurpose(candidate) === 'commits' && mix[0].workload.writesSeveralKeys === true;
+      const purpose = isFirst ? 'calibration' : isForCommits ? 'commits' : 'faults';
       const lengthNs = hasFaults ? rounds.lengthNs : quietNs;
       for (const [name, part] of Object.entries(ADDITIONS)) this.#shares.add(name, part * lengthNs);
       if (audit) this.#shares.add('audit', -auditNs);
@@ -346,6 +353,14 @@ export class TrialSource {
     return undefined;
   }
 
+  #choosePurpose({ kind, state }: Pick<Candidate, 'kind' | 'state'>): WorkloadRequest['purpose'] {
+    if (kind.purpose === 'commits') return 'commits';
+    // Every second trial of a kind that needs many writes has the other workloads too.
+    if (kind.purpose !== 'writes' || this.#turns.count(['trials', kind.name]) % 2 === 1)
+      return 'any';
+    return kind.isStorage && state.means.isTiered ? 'commits' : 'writes';
+  }
+
   #drawMix(
     { kind, state }: Candidate,
     isFirst: boolean,
@@ -358,15 +373,12 @@ export class TrialSource {
     const [readMode = ''] = isFirst
       ? state.readModes
       : turns.order(modes, (mode) => modeKey(subject, mode));
-    // Every second trial of a kind that needs many writes has the other workloads too.
-    const isPlain = kind.purpose === 'writes' && turns.count(['trials', kind.name]) % 2 === 0;
     const isFree = kind.purpose === 'contention' || this.#drawn % FREE_MIX_PERIOD === 0;
     const leads =
       kind.purpose === 'transactions' || (state.means.isTiered && kind.purpose !== 'contention');
-    const plain = kind.isStorage && state.means.isTiered ? 'commits' : 'writes';
     const request = {
       transactions: leads ? 'first' : isFree ? 'in-turn' : 'included',
-      purpose: isFirst ? 'calibration' : isPlain ? plain : 'any',
+      purpose: isFirst ? 'calibration' : this.#choosePurpose({ kind, state }),
       readMode,
       clients: options.concurrency === undefined ? undefined : sumLoads(space.base).concurrency,
       order: (choices: readonly WorkloadChoice[]) =>

@@ -51,7 +51,7 @@ test('headers and body are sent as given, with Content-Length in bytes', async (
 });
 
 test("a signer's Host and Content-Length replace the default ones, and a wrong length is refused", () => {
-  const request = { method: 'PUT', path: '/x', body: 'é' };
+  const request = { method: 'PUT', path: '/x', body: 'é' } as const;
   const headers = { host: 'bucket.test', 'content-length': '2' };
   expect(serializeRequest({ ...request, headers }, '127.0.0.1:1')).toBe(
     'PUT /x HTTP/1.1\r\nhost: bucket.test\r\ncontent-length: 2\r\nContent-Type: application/json\r\n\r\né',

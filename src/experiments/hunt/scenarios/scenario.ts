@@ -30,6 +30,8 @@ const DELAY_LEAD_NS = 300 * MILLISECOND;
 const DELAY_LANE = 9;
 /** On loopback, few requests are in flight when a fault starts. This delay multiplies their number. */
 const WIDENING_DELAY_NS = 5 * MILLISECOND;
+/** With this delay, most clients are in the middle of a commit, whose steps lie far apart. */
+const COMMIT_DELAY_NS = 40 * MILLISECOND;
 const SINGLE_NODE_SERVICE_NS = 1_000 * MILLISECOND;
 
 /** The faults that the scenarios of a cluster can use. */
@@ -277,6 +279,11 @@ export class ScenarioSchedule {
   /** Delays all links a little until now, so that each fault meets many requests in flight. */
   widenRoundTrips(): void {
     this.delayAllLinks(WIDENING_DELAY_NS / this.context.failoverNs);
+  }
+
+  /** Like `widenRoundTrips`, but for a few crashes, each of which must interrupt many commits. */
+  stretchCommits(): void {
+    this.delayAllLinks(this.vary(COMMIT_DELAY_NS, WIDENING_DELAY_NS) / this.context.failoverNs);
   }
 
   /** Delays all links by a share of the failover time, from `fromNs` until now. */

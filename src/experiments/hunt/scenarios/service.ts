@@ -14,6 +14,8 @@ import { isPartition } from '../../../plan/faults/drawable-faults.ts';
 
 /** The clients work for this long between two faults. */
 const GAP_NS = 400 * MILLISECOND;
+/** The clients need this long to fill the slow links with commits. */
+const WARM_UP_NS = 1_500 * MILLISECOND;
 /** A fault waits this long for the service to acknowledge a write again. */
 const RECOVERY_NS_MAX = 20 * SECOND;
 const VARIED_DURATION = { min: 0.5, max: 3 };
@@ -45,14 +47,17 @@ function defineScenario(
     draw(schedule) {
       const { context, random } = schedule;
       const all = listUsable(context);
+      const stopsNodes = all.some(([fault]) => parseRoleName(fault?.shape ?? '') !== undefined);
+      const stretches = stopsNodes && context.isTiered;
+      if (stretches) schedule.atNs += WARM_UP_NS;
       for (const [fault, durationNs] of schedule.isVariation ? random.shuffle(all) : all) {
         if (!schedule.hasTime()) break;
         const factor = schedule.isVariation ? drawLogUniform(VARIED_DURATION, random) : 1;
         schedule.add(fault, factor * durationNs, { on: 'write', waitNs: RECOVERY_NS_MAX });
         schedule.atNs += GAP_NS;
       }
-      const stopsNodes = all.some(([fault]) => parseRoleName(fault?.shape ?? '') !== undefined);
-      if (stopsNodes && !context.isService) schedule.widenRoundTrips();
+      if (stretches) schedule.stretchCommits();
+      else if (stopsNodes && !context.isService) schedule.widenRoundTrips();
       return schedule.faults;
     },
     hasReachedGoal: ({ faults }) => faults.length > 0,
@@ -108,7 +113,8 @@ export const serverOutage: HuntScenario = defineScenario(
       nodes === 1 ? RESTART_NS : ABSENCE_NS,
     ]);
     const servers = { ...means, backends: behind.map(({ name }) => name) };
-    // A store also has kills under noise, so a short turn must not omit the pauses.
-    return [...onEachServer(servers, isPause, 'role=', SERVER_PAUSE_NS.ofStore), ...kills];
+    const pauses = onEachServer(servers, isPause, 'role=', SERVER_PAUSE_NS.ofStore);
+    // The locks that one outage leaves keep the next from catching many commits, so the longest goes first.
+    return [...kills, ...pauses].toSorted(([, a], [, b]) => b - a);
   },
 );

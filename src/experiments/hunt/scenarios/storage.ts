@@ -30,8 +30,6 @@ const SITE_WAIT_NS = 1_500 * MILLISECOND;
 const CRASHES_PER_TURN = 3;
 const ROLE_FAILURES_PER_TURN = 8;
 const ROLE_FAILURE_GAP_NS = 700 * MILLISECOND;
-/** On slow links, the steps of a commit lie far apart, and no later step has yet synced the earlier ones. */
-const COMMIT_DELAY_NS = 20 * MILLISECOND;
 /** An isolation that provokes sites lasts for this many writes, within these limits. */
 const PROVOCATION = { writes: 700, leastNs: 600 * MILLISECOND, mostNs: 4 * SECOND, lane: 1 };
 /** The recovered nodes of a store without a leader serve without one of their peers for this long. */
@@ -158,7 +156,7 @@ function addPair(schedule: ScenarioSchedule, shapes: readonly DrawableFault[]): 
 
 /** No replica hides the loss of one node in a store with tiers, and its peers complete the transactions that it had accepted. */
 function addPowerFailuresOfRoles(schedule: ScenarioSchedule): void {
-  const { roles, turn, startupNs, failoverNs } = schedule.context;
+  const { roles, turn, startupNs } = schedule.context;
   const shapes = roles
     .filter(({ isFrontend }) => !isFrontend)
     .flatMap(({ name, nodes = CRASHES_PER_TURN }) =>
@@ -170,7 +168,7 @@ function addPowerFailuresOfRoles(schedule: ScenarioSchedule): void {
     schedule.expectExtension(startupNs);
     schedule.atNs += ROLE_FAILURE_GAP_NS;
   }
-  schedule.delayAllLinks(COMMIT_DELAY_NS / failoverNs);
+  schedule.stretchCommits();
 }
 
 /** All nodes lose power just after a write, or at a file operation. */
