@@ -97,9 +97,9 @@ export const DETECTION_SUITES: readonly DetectionSuite[] = [
   defineGoShardSuite('go-shard', false, 6),
   // These bugs test the hunt on unseen faults, so they must not be used to tune it.
   defineGoShardSuite('go-shard-late', true, 4),
-  defineGoTxnSuite('go-txn', goTxnBugs.early, 0),
+  defineGoTxnSuite('go-txn', goTxnBugs.early, 4),
   // These bugs must not be used to tune the hunt either.
-  defineGoTxnSuite('go-txn-late', goTxnBugs.late, 0),
+  defineGoTxnSuite('go-txn-late', goTxnBugs.late, 2),
   { ...defineGoRaftSuite('go-protocol', ['protocol', 'snapshot']), foundMin: 7 },
   // Two of these bugs cannot lose data on ext4.
   {
