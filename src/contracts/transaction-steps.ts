@@ -1,6 +1,5 @@
 /** The steps of `list-append` and `rw-transactions` that a client receives only if its target declares them. */
 import type { Json } from '../../checker/index.ts';
-import { epochOfKeyNumber } from '../lib/epoch-keys.ts';
 import type { Invocation } from './client.ts';
 import type { WorkloadSetting } from './workload.ts';
 
@@ -13,14 +12,6 @@ export const RANGE_KEYS_MAX = 8;
 
 /** The first key of a range, and the first key after it. They differ only in their final digits. */
 export type RangeBounds = readonly [from: string, to: string];
-
-/** Whether a correct store may return this key. The longer keys of another epoch can sort between the bounds. */
-export function belongsInRange(key: string, [from, to]: RangeBounds): boolean {
-  const stem = from.replace(/\d+$/, '');
-  if (key < from || key >= to || !/^\d+$/.test(key.slice(stem.length))) return false;
-  const epochOf = (name: string): number => epochOfKeyNumber(Number(name.slice(stem.length)));
-  return key.length === from.length || epochOf(key) !== epochOf(from);
-}
 
 /** A key that exists, with its value. */
 export type RangeRow = readonly [key: string, value: Json];

@@ -5,7 +5,6 @@ import type { Client, Completion } from '../contracts/client.ts';
 import { toDamagedText } from '../contracts/damaged-results.ts';
 import type { ConsistencyPromise, Target } from '../contracts/target.ts';
 import {
-  belongsInRange,
   OPTIONAL_STEPS,
   RANGE_KEYS_MAX,
   type RangeBounds,
@@ -17,6 +16,7 @@ import type { WorkloadOptions } from '../contracts/workload.ts';
 import { MILLISECOND } from '../lib/duration.ts';
 import { usageError } from '../lib/failure-message.ts';
 import { isMultiKeyTransaction } from './key-prefix.ts';
+import { belongsInRange } from './range-keys.ts';
 
 type Step = readonly Json[];
 

@@ -1,8 +1,5 @@
-import {
-  belongsInRange,
-  type RangeBounds,
-  type RangeRow,
-} from '../../contracts/transaction-steps.ts';
+import type { RangeBounds, RangeRow } from '../../contracts/transaction-steps.ts';
+import { belongsInRange } from '../range-keys.ts';
 import { interpretReadStep, type ReadContext } from './read-results.ts';
 
 /**

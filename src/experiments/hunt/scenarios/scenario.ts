@@ -282,7 +282,7 @@ export class ScenarioSchedule {
   }
 
   /** Like `widenRoundTrips`, but for a few crashes, each of which must interrupt many commits. */
-  stretchCommits(): void {
+  prolongCommits(): void {
     this.delayAllLinks(this.vary(COMMIT_DELAY_NS, WIDENING_DELAY_NS) / this.context.failoverNs);
   }
 

@@ -48,15 +48,15 @@ function defineScenario(
       const { context, random } = schedule;
       const all = listUsable(context);
       const stopsNodes = all.some(([fault]) => parseRoleName(fault?.shape ?? '') !== undefined);
-      const stretches = stopsNodes && context.isTiered;
-      if (stretches) schedule.atNs += WARM_UP_NS;
+      const prolongsCommits = stopsNodes && context.isTiered;
+      if (prolongsCommits) schedule.atNs += WARM_UP_NS;
       for (const [fault, durationNs] of schedule.isVariation ? random.shuffle(all) : all) {
         if (!schedule.hasTime()) break;
         const factor = schedule.isVariation ? drawLogUniform(VARIED_DURATION, random) : 1;
         schedule.add(fault, factor * durationNs, { on: 'write', waitNs: RECOVERY_NS_MAX });
         schedule.atNs += GAP_NS;
       }
-      if (stretches) schedule.stretchCommits();
+      if (prolongsCommits) schedule.prolongCommits();
       else if (stopsNodes && !context.isService) schedule.widenRoundTrips();
       return schedule.faults;
     },

@@ -168,7 +168,7 @@ function addPowerFailuresOfRoles(schedule: ScenarioSchedule): void {
     schedule.expectExtension(startupNs);
     schedule.atNs += ROLE_FAILURE_GAP_NS;
   }
-  schedule.stretchCommits();
+  schedule.prolongCommits();
 }
 
 /** All nodes lose power just after a write, or at a file operation. */
