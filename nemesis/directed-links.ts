@@ -57,6 +57,8 @@ export function buildDirectedShape(
   const selection = parseLinkSelection(shape) ?? parseNodeSelection(shape);
   if (selection === undefined) return undefined;
   const { about, listChoices, linksOf } = selection;
+  const listPossible = (view: ClusterView) =>
+    listChoices(view).filter((one) => linksOf(one, view.nodes).length > 0);
   const valueForVictims: NonNullable<NemesisShape['valueForVictims']> = (
     victims,
     nodes,
@@ -66,15 +68,14 @@ export function buildDirectedShape(
     shape,
     about,
     hitsLeader: false,
-    isDirected: true,
+    listDirectedVictims: listPossible,
     // The second end may be a server, which is not counted. A plan checks that the links exist.
     nodesMin: 1,
     evidence: [evidence],
     valueForVictims,
     resolve(view, random) {
       // Shuffling first lets two faults with one seed agree, even if the traffic changes slightly.
-      const choices = random.shuffle(listChoices(view));
-      const possible = choices.filter((one) => linksOf(one, view.nodes).length > 0);
+      const possible = random.shuffle(listPossible(view));
       const [victims] = preferActive(possible, (one) => linksOf(one, view.nodes), view);
       if (victims === undefined) return undefined;
       return { victims, leader: undefined, value: valueForVictims(victims, view.nodes, random) };

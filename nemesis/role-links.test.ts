@@ -22,3 +22,19 @@ test.each(['from=', 'from=nodes', 'from=a+', 'ring-from=a', 'role=a'])(
     expect(buildRoleLinkShape(name, servicesCut)).toBeUndefined();
   },
 );
+
+test.each([
+  ['a frontend if the traffic is unknown', undefined, 'n3'],
+  ['the node that has traffic with the role', 'n2', 'n2'],
+])('a fault on the links to a role hits %s', (_, sender, victim) => {
+  const roles = {
+    n1: { name: 'catalog' },
+    n2: { name: 'shard' },
+    n3: { name: 'front', isFrontend: true },
+  };
+  const lastTrafficNs = ({ from }: { from: string }) => (from === sender ? 5 : undefined);
+  const view = { nodes, voters: nodes, leader: undefined, roles, lastTrafficNs };
+  const shape = buildRoleLinkShape('from=catalog', servicesCut);
+  for (let seed = 0; seed < 10; seed++)
+    expect(shape?.resolve(view, makeRandom(seed))?.victims).toEqual([victim]);
+});

@@ -93,5 +93,9 @@ function preferUsersOfRoles(
       { from: node, to: end },
       { from: end, to: node },
     ]);
-  return preferActive(candidates, linksOf, view);
+  const active = preferActive(candidates, linksOf, view);
+  const isKnown = active.some((node) => linksOf(node).some((one) => view.lastTrafficNs?.(one)));
+  // Only link proxies report their traffic. Without them, a frontend is the likeliest user of a role.
+  const frontends = active.filter((node) => view.roles?.[node]?.isFrontend === true);
+  return isKnown || frontends.length === 0 ? active : frontends;
 }

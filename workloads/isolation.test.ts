@@ -77,3 +77,34 @@ test('ranges cover keys of one length in each epoch, and the final reads use non
     generator.epochs?.endEpoch();
   }
 });
+
+test('following reads cover only the keys of running or just acknowledged writes of their epoch', () => {
+  const settings = { followShare: 0.5, readShare: 0.05, keys: 1024 };
+  const options = { keyOps: 200, concurrency: 4, values: undefined, settings };
+  const generator = rwTransactions.generator(options, makeRandom('following'));
+  const running = new Map<number, WaitingTransaction>();
+  const listKeys = ({ value }: WaitingTransaction, kind: string) =>
+    microOpsOf(value).flatMap((step) => (step[0] === kind ? step[1] : []));
+  let acknowledged: string[][] = [];
+  const counts = { running: 0, acknowledged: 0, other: 0 };
+  for (let i = 0; i < 2_000; i++) {
+    const [process, epoch] = [i % 4, Math.floor(i / 500)];
+    if (i > 0 && i % 500 === 0) generator.epochs?.endEpoch();
+    const ended = running.get(process);
+    running.delete(process);
+    if (ended !== undefined) generator.onCompletion?.(process, ended, { type: 'ok', value: null });
+    if (ended !== undefined && listKeys(ended, 'w').length > 0)
+      acknowledged = [...acknowledged, listKeys(ended, 'w')].slice(-8);
+    const draw = generator.next({ process, client: process, nowNs: i });
+    if (draw.type !== 'invoke') continue;
+    const read = listKeys(draw.invocation, 'r');
+    for (const key of read) expect(epochOfKeyNumber(Number(key.slice(1)))).toBe(epoch);
+    const covers = (keys: readonly string[]) => read.every((key) => keys.includes(key));
+    const isRunning = running.values().some((one) => covers(listKeys(one, 'w')));
+    if (listKeys(draw.invocation, 'w').length === 0)
+      counts[isRunning ? 'running' : acknowledged.some(covers) ? 'acknowledged' : 'other']++;
+    running.set(process, draw.invocation);
+  }
+  expect(Math.min(counts.running, counts.acknowledged)).toBeGreaterThan(250);
+  expect(counts.other).toBeLessThan(40);
+});

@@ -19,6 +19,7 @@ import type {
 import { defined } from '../src/lib/assert.ts';
 import { epochKeyName } from '../src/lib/epoch-keys.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
+import { RecentWrites } from './generator/recent-writes.ts';
 import { KEY_COUNT_SETTING, READ_SHARE_SETTING } from './keys.ts';
 import { settingValue } from './settings.ts';
 import { type MicroOp, microOpsOf } from './transactions.ts';
@@ -53,11 +54,24 @@ const TXN_LENGTH_SETTING: WorkloadSetting = {
   isWhole: true,
 };
 
+const FOLLOW_SHARE_SETTING: WorkloadSetting = {
+  name: 'followShare',
+  what: 'the fraction of transactions that only read keys of a running or just committed write',
+  fallback: 0,
+  min: 0,
+  max: 0.9,
+  isOptIn: true,
+};
+
 export const OPTIONAL_STEP_SETTINGS: readonly WorkloadSetting[] = [
   ...Object.values(STEP_SHARE_SETTINGS),
   WAIT_MS_SETTING,
 ];
 
+/** With this many active keys, a hundred open transactions rarely conflict. */
+const TXN_KEYS_MAX = 1024;
+/** A store may serve a single read by a path of its own, so this share of the following reads has one key. */
+const SINGLE_KEY_SHARE = 0.7;
 const PAIR_DRAWS_MAX = 64;
 /** The longest wait is this many times the shortest one. */
 const WAIT_SPREAD = 100;
@@ -86,7 +100,7 @@ interface IsolationWorkloadSpec extends Pick<
 
 /** Transactions of random length that read and write random active keys. */
 const RANDOM_TXN_WORKLOAD_BASE: Pick<IsolationWorkloadSpec, 'settings' | 'draw'> = {
-  settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING, TXN_LENGTH_SETTING],
+  settings: [READ_SHARE_SETTING, { ...KEY_COUNT_SETTING, max: TXN_KEYS_MAX }, TXN_LENGTH_SETTING],
   draw: (options, random) =>
     Array.from({ length: random.integer(1, settingValue(options, TXN_LENGTH_SETTING)) }, () => ({
       type: random.float() < settingValue(options, READ_SHARE_SETTING) ? 'read' : 'write',
@@ -106,17 +120,26 @@ function makeIsolationWorkload({ draw, settings, ...named }: IsolationWorkloadSp
     needsListedModel: true,
     functions: ['txn'],
     mutations: ['txn'],
-    settings: [...settings, WRITES_PER_KEY_SETTING, ...OPTIONAL_STEP_SETTINGS],
+    settings: [
+      ...settings,
+      WRITES_PER_KEY_SETTING,
+      FOLLOW_SHARE_SETTING,
+      ...OPTIONAL_STEP_SETTINGS,
+    ],
     effects: (_, { value }) => microOpsOf(value).map(effectOfMicroOp),
     finalReadsFor: (key) => [readAllKeysTxn([key])],
     generator(options, random): Generator {
       const keys = new RotatingKeyTxnBuilder(writeKind, options, random);
       let previous: readonly KeyAccess[] = [];
       return {
-        next({ pair }) {
+        next({ pair, process }) {
+          const following = pair === undefined ? keys.drawFollowingRead() : undefined;
+          if (following !== undefined) return { type: 'invoke', invocation: following };
           previous = drawForRole(() => draw(options, random), pair, previous);
-          return { type: 'invoke', invocation: keys.buildTransaction(previous) };
+          return { type: 'invoke', invocation: keys.buildTransaction(previous, process) };
         },
+        onCompletion: (process, _, { type }) =>
+          keys.recentWrites?.recordEnd(process, type === 'ok'),
         finalReads: () => keys.listReads(),
         // Transactions connect the keys, so no key can be checked alone.
         takeFinishedKeys: () => [],
@@ -177,6 +200,8 @@ interface ActiveKey {
 
 /** Maps slots to keys, assigns the written values, and replaces exhausted keys. */
 class RotatingKeyTxnBuilder implements KeyEpochs {
+  /** Undefined unless some reads follow the writes. */
+  readonly recentWrites: RecentWrites | undefined;
   readonly #writeKind: string;
   readonly #options: WorkloadOptions;
   readonly #random: SeededRandomGenerator;
@@ -189,9 +214,21 @@ class RotatingKeyTxnBuilder implements KeyEpochs {
     this.#writeKind = writeKind;
     this.#random = random;
     this.#options = options;
+    const hasFollowers = settingValue(options, FOLLOW_SHARE_SETTING) > 0;
+    this.recentWrites = hasFollowers ? new RecentWrites() : undefined;
   }
 
-  buildTransaction(accesses: readonly KeyAccess[]): WaitingTransaction {
+  /** Returns undefined if the next transaction is an ordinary one. */
+  drawFollowingRead(): Invocation | undefined {
+    const [random, share] = [this.#random, settingValue(this.#options, FOLLOW_SHARE_SETTING)];
+    const written =
+      share > 0 && random.float() < share ? this.recentWrites?.pick(random) : undefined;
+    if (written === undefined) return undefined;
+    const keys = random.shuffle([...new Set(written)]);
+    return readAllKeysTxn(random.float() < SINGLE_KEY_SHARE ? keys.slice(0, 1) : keys);
+  }
+
+  buildTransaction(accesses: readonly KeyAccess[], process: number): WaitingTransaction {
     // Replace keys first, so that a slot refers to one key throughout a transaction.
     for (const { slot } of accesses) this.#replaceExhaustedKey(slot);
     const steps = accesses.map(({ type, slot }): readonly Json[] => {
@@ -201,6 +238,10 @@ class RotatingKeyTxnBuilder implements KeyEpochs {
       return this.#drawsStep('range') ? this.#drawRangeAround(key) : [['r', key.name, null]];
     });
     const transaction = { f: 'txn', value: steps.flat() };
+    this.recentWrites?.recordStart(
+      process,
+      microOpsOf(transaction.value).flatMap(([kind, key]) => (kind === 'r' ? [] : key)),
+    );
     if (!this.#drawsStep('wait')) return transaction;
     // A step after the wait shows whether the store has kept the snapshot and the locks.
     const before = this.#random.integer(1, Math.max(1, steps.length - this.#random.integer(0, 1)));
@@ -237,6 +278,8 @@ class RotatingKeyTxnBuilder implements KeyEpochs {
     this.#endedCounts.push(this.#count);
     this.#count = 0;
     this.#bySlot.clear();
+    // No transaction may link two epochs.
+    this.recentWrites?.clear();
   }
 
   /** Reads every key of an epoch, the newest first. The default is the current epoch. */

@@ -232,6 +232,11 @@ describe.each(NAMES)('the zones engine on %s histories', (name) => {
 
   test('the zones engine agrees with brute force and gives a valid proof', () => {
     const seen = { valid: 0, invalid: 0, crashed: 0, cas: 0, byZones: 0 };
+    // Few random histories have a conflict between zones, so these seeds guarantee some.
+    const examples = [500, 774, 842, 966].map((seed): [HistoryShape, boolean] => [
+      { name, seed, operations: 8, processes: 3, crashRate: 0, damages: 0 },
+      false,
+    ]);
     fc.assert(
       fc.property(shapes(name, 3, 8), fc.boolean(), (shape, isSimulated) => {
         const operations = isSimulated
@@ -244,12 +249,12 @@ describe.each(NAMES)('the zones engine on %s histories', (name) => {
         if (operations.some((each) => each.outcome === 'info')) seen.crashed++;
         if (operations.some((each) => each.f === 'cas')) seen.cas++;
       }),
-      { numRuns: RUNS },
+      { numRuns: RUNS, examples },
     );
     expect(seen.valid).toBeGreaterThan(RUNS / 5);
     expect(seen.invalid).toBeGreaterThan(RUNS / 5);
     expect(seen.crashed).toBeGreaterThan(RUNS / 5);
-    expect(seen.byZones).toBeGreaterThan(RUNS / 4000);
+    expect(seen.byZones).toBeGreaterThanOrEqual(examples.length);
     expect(seen.cas).toBeGreaterThan(name === 'register' ? -1 : RUNS / 2);
   });
 

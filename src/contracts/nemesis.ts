@@ -237,8 +237,8 @@ export interface NemesisShape {
   readonly isAtSite?: boolean;
   /** True if only a cluster with link proxies can inject the shape. */
   readonly needsLinkProxies?: boolean;
-  /** True if the shape selects links in one direction, by ends that a cluster may lack. */
-  readonly isDirected?: boolean;
+  /** For a shape that selects links in one direction: the victims that its ends allow in a cluster. */
+  readonly listDirectedVictims?: (view: ClusterView) => readonly (readonly NodeId[])[];
   /** True if the fault strikes while the cluster starts, so that a run can have only one. */
   readonly isBeforeLoad?: boolean;
   /** The `kind:shape` that also stands for this shape in `survives`, weaknesses and `--expect`. */

@@ -4,13 +4,16 @@ import { FINAL_READ_ROUNDS_MIN } from '../analysis/anomalies/convergence.ts';
 import type { Invocation } from '../contracts/client.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Workload, WorkloadOptions } from '../contracts/workload.ts';
-import { awaitAllSettled } from '../lib/await-all-settled.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { getOrCreate } from '../lib/get-or-create.ts';
 import { isReservedClient } from '../results/reserved-clients.ts';
 import { MissedCommitDetector } from './commit-log.ts';
 import { AtRiskKeyRetainer, type AtRiskKeyRetainerOptions } from './exposed-keys.ts';
-import { type FinalReadsOptions, readFromEveryNode } from './interpreter/final-reads.ts';
+import {
+  type FinalReadsOptions,
+  readFromEveryNode,
+  readInParallel,
+} from './interpreter/final-reads.ts';
 import type { ClientDependencies } from './interpreter/ports.ts';
 import { KeySample } from './key-sample.ts';
 import { isMarkerKey } from './marker-keys.ts';
@@ -36,7 +39,6 @@ const CONVERGENCE_TIMEOUT_NS = 30 * SECOND;
 const STALENESS_WAIT_NS_MAX = 10 * SECOND;
 /** Reads are repeated for this many keys at a time, so that a slow store still gets a conclusion. */
 const KEYS_PER_READ_BATCH = 32;
-const READERS_PER_NODE = 8;
 const REREAD_PAUSE_NS = 20 * MILLISECOND;
 /** While repeated reads return nothing new, the pause between them grows to this share of the wait. */
 const REREAD_PAUSE_SHARE = 1 / 8;
@@ -427,16 +429,7 @@ export class LostWriteProber {
     reads: readonly Invocation[],
     options: ExtraFinalReadOptions & Pick<FinalReadsOptions, 'startsSession' | 'onServed'>,
   ): Promise<void> {
-    const shares = Map.groupBy(reads, (_, i) => i % READERS_PER_NODE);
-    // A client takes a new process id for each session, and after each read without a response.
-    const ids = options.nodes.length * (2 * Math.ceil(reads.length / READERS_PER_NODE) + 1);
-    const firstProcess = this.#nextProcess;
-    // Wait for all clients even if one fails: none may still write to the history afterwards.
-    await awaitAllSettled(
-      Array.from(shares, ([i, invocations]) =>
-        readFromEveryNode({ ...options, invocations, firstProcess: firstProcess + i * ids }),
-      ),
-    );
+    await readInParallel({ ...options, invocations: reads, firstProcess: this.#nextProcess });
   }
 }
 

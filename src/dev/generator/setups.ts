@@ -41,7 +41,11 @@ export interface Setup extends Combination {
   readonly options: GivenOptions;
 }
 
-const STEP_SETTINGS = ['workload.rangeShare=0.2', 'workload.waitShare=0.1'];
+const STEP_SETTINGS = [
+  'workload.rangeShare=0.2',
+  'workload.waitShare=0.1',
+  'workload.followShare=0.2',
+];
 const MICROSECOND = 1_000;
 const LATENCIES_NS = [5 * MICROSECOND, 200 * MICROSECOND, 3 * MILLISECOND, 30 * MILLISECOND];
 /** On a slower store, the clients fall behind the rate, and no longer start in pairs. */

@@ -266,7 +266,7 @@ class Hunt {
     const signal = AbortSignal.any([this.#request.signal, this.#searchEnded.signal]);
     const admitting = AbortSignal.any([signal, this.#budgetSpent.signal]);
     for (;;) {
-      // Nodes that are starting leave cores idle, so only the end of a trial shows that the load is on.
+      // Nodes that are starting leave cores idle, so only the end of a trial, or of `TIERS_WARM_UP_MS`, shows that the load is on.
       if (isExtra) await unlessAborted(this.#warmedUp.promise, admitting);
       // One at a time, so that each measurement includes the trial that the previous one admitted.
       if (isExtra) await this.#queue.run('admit', () => waitForIdleCores(admitting));

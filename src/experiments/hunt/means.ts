@@ -59,6 +59,7 @@ export function describeMeans(
     // A delay of all links would overlap every other fault.
     ...(options.faultsAtOnce === 1 && { delayKind: undefined }),
     replaceableNodes,
+    servingNodes: selectServingNodes(voters, roles),
     startsNodes: clusterKind.startsNodes,
     roles: excusesOne ? [] : ofStore,
     isTiered,

@@ -83,7 +83,8 @@ function decideOptional(
 /** A scenario that needs the audit comes last, because a later restart could repair its damage. */
 export function chainRounds(drawn: readonly Round[], request: ChainRequest): DrawnRounds {
   const isAudited = ({ scenario }: Round): boolean => scenario?.needsAudit === true;
-  const rounds = drawn.toSorted((a, b) => Number(isAudited(a)) - Number(isAudited(b)));
+  const rank = (one: Round): number => (isAudited(one) ? 2 : Number(one.scenario?.isLast === true));
+  const rounds = drawn.toSorted((a, b) => rank(a) - rank(b));
   const { context, leftNs, areFaultsNamed, provenKinds, isQuick } = request;
   const [first] = rounds;
   // A rare kind without an effect would void the whole trial. The hunt reports such kinds instead.

@@ -42,13 +42,14 @@ const shareOf = (trials: readonly Trial[], holds: (trial: Trial) => boolean) =>
   trials.filter(holds).length / trials.length;
 const timeoutNs = ({ options }: Trial) => parseDuration(options.operationTimeout ?? '1.5s') ?? 0;
 
-test('a store with tiers starts with noise, outages and cuts, and has its other scenarios within three minutes', async () => {
+test('a store with tiers starts with noise, outages, reads and cuts, and has its other scenarios within three minutes', async () => {
   const trials = await plan(TIERS);
-  const [noise, outages, cuts] = trials.slice(0, 3).map((one) => new Set(nameFaults([one])));
+  const [noise, outages, reads, cuts] = trials.slice(0, 4).map((one) => new Set(nameFaults([one])));
   expect(noise).toEqual(
     new Set(['noise:all', 'kill:role=clerk', 'kill:role=shard', 'kill:role=front']),
   );
-  for (const role of ['clerk', 'shard', 'front']) expect(outages).toContain(`pause:role=${role}`);
+  for (const role of ['clerk', 'shard']) expect(outages).toContain(`pause:role=${role}`);
+  expect(reads).toContain('pause:role=front');
   for (const shape of ['link', 'sender', 'receiver']) expect(cuts).toContain(`partition:${shape}`);
   expect(cuts).not.toContain('noise:all');
   const early = trials.filter(({ startNs }) => startNs < 180 * SECOND);
@@ -65,25 +66,42 @@ test('in a store with tiers, crashes meet many commits, a long absence and a clo
   const trials = await plan(`${TIERS}, survives: ['partition', 'kill', 'pause', 'power', 'clock']`);
   const findFirst = (name: string) => trials.filter(({ kind }) => kind === name).slice(0, 1);
   const [noise, storage] = [findFirst('noise'), findFirst('storage')];
-  const outages = findFirst('quick-outages');
+  const outages = findFirst('outages');
   expect(noise[0]?.options.set).toContain('workload.keys=32');
   for (const { options } of [...outages, ...storage]) {
     expect(options.workload).toBe('list-append');
-    expect(options.set).toContain('workload.keys=256');
+    expect(options.set).toContain('workload.keys=1024');
   }
-  const step = listFaults(noise).find(({ kind }) => kind === 'clock');
-  const restarts = listFaults(noise).filter(
-    ({ kind, atNs }) => kind === 'kill' && atNs > (step?.atNs ?? Infinity),
-  );
-  expect(new Set(restarts.map(({ shape }) => shape)).size).toBe(3);
+  for (const [trial, roles] of [
+    [noise, 3],
+    [outages, 2],
+  ] as const) {
+    const step = listFaults(trial).find(({ kind }) => kind === 'clock');
+    const restarts = listFaults(trial).filter(
+      ({ kind, atNs }) => kind === 'kill' && atNs > (step?.atNs ?? Infinity),
+    );
+    expect(new Set(restarts.map(({ shape }) => shape)).size).toBe(roles);
+  }
   const absences = listFaults(outages).filter(
     ({ kind, durationNs }) => kind === 'kill' && durationNs > 5 * SECOND,
   );
   expect(absences.map(({ shape }) => shape)).toEqual(['role=shard']);
   expect(nameFaults(storage)).toEqual(
-    expect.arrayContaining(['power:role=clerk', 'power:role=shard', 'power:all']),
+    expect.arrayContaining(['power:role=clerk', 'power:role=shard']),
   );
+  expect(nameFaults(trials)).toContain('power:all');
   expect(nameFaults(storage)).not.toContain('power:role=front');
+});
+
+test('one frontend gets only reads, which follow the writes, while each other sender is slow', async () => {
+  const [trial] = (await plan(TIERS)).filter(({ kind }) => kind === 'readers');
+  const faults = trial?.faults.filter(({ shape }) => shape.startsWith('sender=')) ?? [];
+  const reader = faults.find(({ onlyReads }) => onlyReads);
+  const slow = faults.filter((one) => one !== reader);
+  const writer = reader?.shape === 'sender=n5' ? 'sender=n6' : 'sender=n5';
+  expect(slow.map(({ shape }) => shape)).toEqual([writer, 'sender=clerk', 'sender=shard']);
+  expect(reader?.durationNs).toBe(slow.reduce((sum, { durationNs }) => sum + durationNs, 0));
+  expect(trial?.options.set).toContain('workload.followShare=0.75');
 });
 
 test('cuts last from 50 ms to 6 s, and the noise varies', async () => {

@@ -13,13 +13,16 @@ import {
   type RoundRequest,
   scenarioKey,
 } from './rounds.ts';
+import { restartAfterStep } from './scenarios/clock-step.ts';
 import { deposedLeader } from './scenarios/deposed-leader.ts';
 import { directedCuts } from './scenarios/directed-cuts.ts';
 import { followerBehindSnapshot } from './scenarios/follower-behind-snapshot.ts';
 import { hasLongLog, TIER_SCENARIOS } from './scenarios/index.ts';
 import { longOutage } from './scenarios/long-outage.ts';
 import { noisyConnections } from './scenarios/noisy-connections.ts';
+import { readingFrontend } from './scenarios/reading-frontend.ts';
 import type { HuntScenario, ScenarioMeans } from './scenarios/scenario.ts';
+import { pausedInstance, serverOutage } from './scenarios/service.ts';
 import { crashPoints, diskErrors, powerFailures } from './scenarios/storage.ts';
 import { type FaultPredicate, needsFilter } from './schedules.ts';
 import type { TurnKey, Turns } from './turns.ts';
@@ -54,7 +57,7 @@ export interface TrialKind {
   /** Whether the trial has one node, although the store normally has several. No replica then hides a loss. */
   readonly isSingleNode?: boolean;
   /** See `WorkloadRequest.purpose`. For `transactions`, a workload that writes several keys leads the mix. */
-  readonly purpose: 'writes' | 'commits' | 'contention' | 'transactions' | 'any';
+  readonly purpose: 'writes' | 'commits' | 'reads' | 'contention' | 'transactions' | 'any';
   /** Whether the trial runs storage faults. These kinds share one `TimeAllowance`. */
   readonly isStorage?: true;
   /** Whether the first trial omits the faults that may repair data. The later ones alternate. */
@@ -79,7 +82,7 @@ const isDisk = (one: HuntScenario): boolean => one === diskErrors;
 const isWriting = (one: HuntScenario): boolean => one.load === 'writes' && !isStorage(one);
 const isOnLinks = (one: HuntScenario): boolean => one === noisyConnections || one === directedCuts;
 const isOther = (one: HuntScenario): boolean =>
-  ![isStorage, isDisk, isWriting, isOnLinks].some((is) => is(one));
+  one !== readingFrontend && ![isStorage, isDisk, isWriting, isOnLinks].some((is) => is(one));
 
 function hasUntried(state: HuntState, isOwn: (one: HuntScenario) => boolean): boolean {
   return state.scenarios.some(
@@ -229,24 +232,34 @@ const scenarioTrials = defineScenarioKind(
     purpose: 'any',
     share(state) {
       const { hasLeader, isTiered } = state.means;
-      if (isTiered && hasUntried(state, (one) => TIER_SCENARIOS.includes(one))) return 45;
+      if (isTiered && hasUntried(state, (one) => TIER_SCENARIOS.includes(one))) return 60;
       return (hasUntried(state, isOther) ? 2 : 1) * (hasLeader ? 25 : 14);
     },
   },
   isOther,
 );
 
-/** This length fits an outage of each role, including the frontends. */
-const quickOutages: TrialKind = {
-  ...scenarioTrials,
-  name: 'quick-outages',
-  lengthNs: 30 * SECOND,
-  purpose: 'commits',
-  share: (state) =>
-    state.means.isTiered && scenarioTrials.share(state) > 0 && !hasHadTrial(state, 'quick-outages')
-      ? QUICK
-      : 0,
-};
+/** The first scenarios of a store with tiers need loads of their own. */
+function defineTierKind(
+  own: Pick<TrialKind, 'name' | 'purpose' | 'lengthNs'>,
+  scenarios: readonly HuntScenario[],
+): TrialKind {
+  const share = (state: HuntState): number =>
+    !state.means.isTiered ? 0 : hasHadTrial(state, own.name) ? 15 : QUICK;
+  const isOwn = (one: HuntScenario): boolean => scenarios.includes(one);
+  return defineScenarioKind({ ...own, share }, isOwn);
+}
+
+/** These lengths fit a fault of each role. */
+const outageTrials = defineTierKind(
+  { name: 'outages', purpose: 'commits', lengthNs: 36 * SECOND },
+  [serverOutage, restartAfterStep],
+);
+
+const readerTrials = defineTierKind({ name: 'readers', purpose: 'reads', lengthNs: 30 * SECOND }, [
+  readingFrontend,
+  pausedInstance,
+]);
 
 /** Noise lowers the traffic that a cut can catch, so each of the two has its own trials. */
 function defineLinkKind(
@@ -312,9 +325,10 @@ function onSingleNode(kind: TrialKind, firstShare: number): TrialKind {
 
 export const TRIAL_KINDS: readonly TrialKind[] = [
   deposedLeaders,
-  // Only a store with tiers has these three kinds in its quick pass.
+  // Only a store with tiers has these four kinds in its quick pass.
   noiseTrials,
-  quickOutages,
+  outageTrials,
+  readerTrials,
   cutTrials,
   quickFaults,
   scenarioTrials,

@@ -37,17 +37,20 @@ const CLOSED_LOOP_CLIENTS = {
   perWorkloadAlone: 8,
 };
 /** The number of patient clients limits the load on a store that is slow, and the rate on one that is fast. */
-const CROWD = { clients: [48, 48, 96], rate: 240 };
-const SLOW_CROWD = { clients: [96], rate: 120 };
+const CROWDS = {
+  crowd: { clients: [48, 48, 96], rate: 240 },
+  'slow-crowd': { clients: [96], rate: 120 },
+  readers: { clients: [150], rate: 200 },
+} as const;
 const FEW_WRITERS = 24;
 const CONTENDED_CLIENTS = { least: 24, perWorkload: 8 };
 const SESSIONS_PROBABILITY = 0.5;
 
 /**
  * The first trial has a `closed` loop, whose throughput limits later rates. A `crowd` of patient clients contends for the keys.
- * A `slow-crowd` suits slow links. Among `few-writers`, a write stays unsynced for longer.
+ * A `slow-crowd` suits slow links, and `readers` stay free beside slow writers. Among `few-writers`, a write stays unsynced for longer.
  */
-type TrialLoad = HuntScenario['load'] | 'closed' | 'crowd' | 'slow-crowd' | 'few-writers';
+type TrialLoad = HuntScenario['load'] | 'closed' | keyof typeof CROWDS | 'few-writers';
 
 export function drawClientOptions(
   profile: StoreProfile,
@@ -104,10 +107,12 @@ export function drawLoad(
   // A single node has no second leader that needs free clients, and its races need contention.
   const isAlone = nodes === 1;
   const clients = hasCostlyClients || isAlone ? costlyClients : cheapClients;
-  if (load === 'few-writers') return { concurrency: String(FEW_WRITERS) };
-  if (load === 'crowd' || load === 'slow-crowd') {
-    const crowd = load === 'crowd' ? CROWD : SLOW_CROWD;
-    const concurrency = String(Math.min(clients, random.pick(crowd.clients)));
+  // Each workload needs two clients.
+  const atLeastTwoEach = (count: number): string => String(Math.max(count, 2 * mix.length));
+  if (load === 'few-writers') return { concurrency: atLeastTwoEach(FEW_WRITERS) };
+  if (load === 'crowd' || load === 'slow-crowd' || load === 'readers') {
+    const crowd = CROWDS[load];
+    const concurrency = atLeastTwoEach(Math.min(clients, random.pick<number>(crowd.clients)));
     return isHeavy ? { concurrency } : { concurrency, rate: `${crowd.rate}/s` };
   }
   const isOpen = load === 'open' || (load === 'any' && !isAlone && random.float() < probability);
@@ -127,7 +132,7 @@ export function drawLoad(
   const most =
     okPerSecond === undefined ? Math.min(...rates) : OPEN_LOOP_THROUGHPUT_SHARE * okPerSecond;
   const rate = Math.max(least, Math.min(wanted, Math.round(most)));
-  return { concurrency: String(clients), rate: `${rate}/s` };
+  return { concurrency: atLeastTwoEach(clients), rate: `${rate}/s` };
 }
 
 export function chooseContendedLoad(mix: WorkloadMix): ReplayOptions {

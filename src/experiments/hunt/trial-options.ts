@@ -4,6 +4,7 @@ import type { DrawnRounds } from './round-chain.ts';
 import { isKill, isPause } from './schedules.ts';
 import type { ClusterChoice, SearchSpace } from './space.ts';
 import type { StoreProfile } from './store-profile.ts';
+import type { TransactionMix } from './transaction-mix.ts';
 import { addPatience, chooseContendedLoad, drawKeyOperations, drawLoad } from './trial-load.ts';
 import { drawSettings } from './trial-settings.ts';
 import { durationForFaults } from './trial.ts';
@@ -19,8 +20,8 @@ export interface TrialDraft {
   /** The result of `drawClientOptions`. */
   readonly client: ReplayOptions;
   readonly rounds: DrawnRounds;
-  /** The first trial has a closed loop and the default settings, because it measures the store. For `commits`, few transactions conflict. */
-  readonly purpose: 'calibration' | 'contention' | 'commits' | 'faults';
+  /** The first trial has a closed loop and the default settings, because it measures the store. `TransactionMix` explains `commits` and `reads`. */
+  readonly purpose: 'calibration' | 'contention' | 'commits' | 'reads' | 'faults';
   readonly audit: boolean;
   /** The least time without faults at the end. */
   readonly quietNs: number;
@@ -50,8 +51,14 @@ export function drawTrialOptions(
   const isCrowd = rounds.patienceNs !== undefined;
   const anyLoad = isQuiet ? 'closed' : isCrowd ? 'crowd' : 'any';
   const ofRounds = rounds.load === 'any' ? anyLoad : rounds.load;
-  const isSpread = purpose === 'commits';
-  const load = isFirst ? 'closed' : isSpread ? (isCrowd ? 'slow-crowd' : 'few-writers') : ofRounds;
+  const ofPurposes = {
+    calibration: 'closed',
+    commits: isCrowd ? 'slow-crowd' : 'few-writers',
+    reads: 'readers',
+    contention: ofRounds,
+    faults: ofRounds,
+  } as const;
+  const load = ofPurposes[purpose];
   const sessions = given.sessions ?? client.sessions;
   const drawn: ReplayOptions = {
     ...(space.base.system.clusterKind.startsNodes && { nodes: String(cluster.nodes) }),
@@ -68,7 +75,13 @@ export function drawTrialOptions(
     ...(audit && lacksLeader && { auditFaults: nameRestart(cluster) }),
   };
   const rate = Number.parseFloat(given.rate ?? drawn.rate ?? 'Infinity');
-  const later = isFirst ? undefined : { ...rounds, rate, turns, isSpread };
+  const transactions: TransactionMix =
+    purpose === 'commits' || purpose === 'reads'
+      ? purpose
+      : isCrowd || rounds.isWriting
+        ? 'conflicts'
+        : 'any';
+  const later = isFirst ? undefined : { ...rounds, rate, turns, transactions };
   const workloads = space.workloads.flat().map(({ workload }) => workload);
   const { set, turns: taken } = drawSettings(mix, given, later, random, workloads);
   const { set: _given, ...fixed } = given;

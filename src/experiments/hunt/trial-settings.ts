@@ -5,7 +5,7 @@ import { readLocalRelease } from '../../plan/named-version.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
 import type { DrawnRounds } from './round-chain.ts';
 import type { WorkloadChoice } from './space.ts';
-import { drawStepSettings } from './step-settings.ts';
+import { drawTransactionSettings, type TransactionMix } from './transaction-mix.ts';
 import type { TurnKey, Turns } from './turns.ts';
 import type { WorkloadMix } from './workload-rotation.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
@@ -19,16 +19,13 @@ type Settings = Readonly<Record<string, string>>;
 interface LaterTrial extends DrawnRounds {
   readonly rate: number;
   readonly turns: Turns;
-  /** Whether the transactions spread over as many keys as possible. */
-  readonly isSpread: boolean;
+  readonly transactions: TransactionMix;
 }
 
 export const WRITING_READ_SHARE = 0.2;
 const READ_SHARES = [0.2, 0.5, 0.9];
 /** At a lower rate for each workload, the highest read share would leave too few writes. */
 const READ_HEAVY_RATE_MIN = 200;
-/** Many busy clients on few keys abort each other, so that a fault interrupts hardly any commit. */
-const CROWDED_KEYS = { first: 32, later: [8, 32] };
 const OPTIONAL_SETTINGS_PROBABILITY = 0.45;
 /** An election timeout should span ten round trips, and its randomization may double it. */
 const ELECTION_ROUND_TRIPS_MIN = 20;
@@ -125,17 +122,22 @@ export function drawSettings(
     .map((group) => withoutUserSettings(system, group))
     .filter((group) => mix.every((one) => keepsLeasePromise(one, group)));
   const mayReadMostly = trial?.load === 'any' && trial.rate >= READ_HEAVY_RATE_MIN * mix.length;
-  const readShare =
-    isWriting || trial?.isSpread === true
-      ? WRITING_READ_SHARE
-      : random.pick(mayReadMostly ? READ_SHARES : READ_SHARES.slice(0, -1));
+  const readShares = mayReadMostly ? READ_SHARES : READ_SHARES.slice(0, -1);
+  const mostlyReads = trial?.transactions === 'reads';
+  const readShare = isWriting
+    ? WRITING_READ_SHARE
+    : random.pick(mostlyReads ? READ_SHARES.slice(-1) : readShares);
   const [largeShare] = mix.flatMap(
     (one) => chooseLargeShare({ ...one.system, ...one }, workloads) ?? [],
   );
   const ofWorkloads = {
-    ...(trial && drawKeyCount(mix, trial, random)),
     ...(trial && { ...drawWorkloadSettings(mix, random), 'workload.readShare': String(readShare) }),
-    ...(trial && drawStepSettings(mix, random)),
+    ...(trial &&
+      drawTransactionSettings(
+        mix,
+        { mix: trial.transactions, isClassic: trial.hasClassic },
+        random,
+      )),
     ...(largeShare !== undefined && { 'workload.largeShare': String(largeShare) }),
   };
   const settings = new Map([
@@ -150,25 +152,6 @@ export function drawSettings(
     ),
     turns: turns.flatMap((group) => mix.map((one) => settingKey(one, group))),
   };
-}
-
-function drawKeyCount(
-  mix: WorkloadMix,
-  trial: LaterTrial,
-  random: SeededRandomGenerator,
-): Settings {
-  const [{ workload }] = mix;
-  const isCrowded = trial.isWriting || trial.patienceNs !== undefined;
-  if (!isCrowded || workload.model !== 'list-append' || workload.writesSeveralKeys !== true)
-    return {};
-  const { first, later } = CROWDED_KEYS;
-  const wanted = trial.isSpread ? Infinity : trial.hasClassic ? first : random.pick(later);
-  const limits = mix
-    .flatMap((one) => one.workload.settings ?? [])
-    .filter(({ name }) => name === 'keys');
-  return limits.length === 0
-    ? {}
-    : { 'workload.keys': String(Math.min(wanted, ...limits.map(({ max }) => max))) };
 }
 
 function drawWorkloadSettings(mix: WorkloadMix, random: SeededRandomGenerator): Settings {

@@ -326,9 +326,10 @@ export class TrialSource {
         rounds.lengthNs + quietNs + auditNs <= leftNs &&
         this.#shares.creditNs('audit') >= auditNs;
       const audit = options.audit ?? (rounds.needsAudit || isAuditDue);
-      const isForCommits =
-        this.#choosePurpose(candidate) === 'commits' && mix[0].workload.writesSeveralKeys === true;
-      const purpose = isFirst ? 'calibration' : isForCommits ? 'commits' : 'faults';
+      const wanted = this.#choosePurpose(candidate);
+      const isOwn =
+        wanted === 'reads' || (wanted === 'commits' && mix[0].workload.writesSeveralKeys);
+      const purpose = isFirst ? 'calibration' : isOwn ? wanted : 'faults';
       const lengthNs = hasFaults ? rounds.lengthNs : quietNs;
       for (const [name, part] of Object.entries(ADDITIONS)) this.#shares.add(name, part * lengthNs);
       if (audit) this.#shares.add('audit', -auditNs);
@@ -354,7 +355,7 @@ export class TrialSource {
   }
 
   #choosePurpose({ kind, state }: Pick<Candidate, 'kind' | 'state'>): WorkloadRequest['purpose'] {
-    if (kind.purpose === 'commits') return 'commits';
+    if (kind.purpose === 'commits' || kind.purpose === 'reads') return kind.purpose;
     // Every second trial of a kind that needs many writes has the other workloads too.
     if (kind.purpose !== 'writes' || this.#turns.count(['trials', kind.name]) % 2 === 1)
       return 'any';

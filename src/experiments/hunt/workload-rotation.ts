@@ -18,8 +18,9 @@ export interface WorkloadRequest {
   /**
    * A `calibration` begins with the default workload. For `writes`, two workloads with plain writes fill a log
    * soonest. For `commits`, transactions run alone, because each plain write would sync what they have left unsynced.
+   * For `reads` they run alone too, because few of them commit.
    */
-  readonly purpose: 'calibration' | 'writes' | 'commits' | 'any';
+  readonly purpose: 'calibration' | 'writes' | 'commits' | 'reads' | 'any';
   /** Whether a workload that writes several keys at once leads the mix, is part of it, or only takes its turns. */
   readonly transactions: 'first' | 'included' | 'in-turn';
   readonly readMode: string;
@@ -59,7 +60,7 @@ export function drawWorkloadMix(
   const isAlone =
     !first.canShare ||
     (isFirst && first.system.target.hasLeader === true) ||
-    (purpose === 'commits' && leading !== undefined);
+    ((purpose === 'commits' || purpose === 'reads') && leading !== undefined);
   const most = leading === undefined ? WORKLOADS_PER_TRIAL_MAX : WORKLOADS_WITH_TRANSACTIONS_MAX;
   const openMax = Math.min(isPlain ? 2 : most, Math.floor(clients / 2));
   const sizeMax = !isWorkloadOpen ? Infinity : isAlone ? 1 : openMax;

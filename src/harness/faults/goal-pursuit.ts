@@ -125,7 +125,8 @@ export class GoalPursuit implements Disposable {
       this.#mayDeposeLeader && effects.includes('cuts-links') && isGenerated(planned);
     // One uncommitted write can keep a deposed leader from serving reads, and so hide its bug.
     const isWanted = planned.onlyReads ?? (isLeaderCut && history.leaderCuts++ % 2 === 1);
-    this.onlyReads = isWanted && clients?.goals?.hasPureReads === true && this.#canGetReads;
+    const hasReads = clients?.goals?.[planned.onlyReads === true ? 'hasReads' : 'hasPureReads'];
+    this.onlyReads = isWanted && hasReads === true && this.#canGetReads;
   }
 
   get #canGetReads(): boolean {

@@ -6,6 +6,7 @@ import type { Workload } from '../../contracts/workload.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { excludeFrontends, leavesMajorityOfEachRole } from '../../lib/roles.ts';
 import type { StartedOperation } from '../interpreter/ports.ts';
+import { classifyOperation } from '../outage-watch.ts';
 import type { FinishedOperation } from '../recorder.ts';
 import { BlockedKeys } from './blocked-keys.ts';
 
@@ -137,13 +138,19 @@ export class GoalWatch {
 export class GoalTracker {
   /** Whether the workload can read a key without changing it. */
   readonly hasPureReads: boolean;
+  /** Like `hasPureReads`, but a transaction that only reads counts too. */
+  readonly hasReads: boolean;
   readonly #workload: Workload;
   readonly #active = new Set<GoalWatch>();
   #meanLatencyNs = 0;
 
   constructor(workload: Workload) {
     this.#workload = workload;
-    this.hasPureReads = workload.finalReadsFor('k0').some(({ f }) => !this.#isMutation(f));
+    const reads = workload.finalReadsFor('k0');
+    this.hasPureReads = reads.some(({ f }) => !this.#isMutation(f));
+    this.hasReads =
+      this.hasPureReads ||
+      reads.some((invocation) => classifyOperation({ invocation }, true) === 'read');
   }
 
   /** Counts operations until disposal. */

@@ -2,6 +2,7 @@ import type { Completion, Invocation } from '../../contracts/client.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type { FinalReadSequence } from '../../contracts/workload.ts';
 import { assertNever } from '../../lib/assert.ts';
+import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { LogicalClient } from './logical-client.ts';
 import type { ClientDependencies } from './ports.ts';
@@ -14,6 +15,7 @@ const CONSECUTIVE_TIMEOUTS_MAX = 3;
 const CONSECUTIVE_FAILURES_MAX = 10;
 const RETRY_PAUSE_NS_MAX = SECOND;
 const SEQUENCE_PAUSE_NS = SECOND / 10;
+const READERS_PER_NODE = 8;
 
 /** The results of the final reads on one node. */
 export interface NodeFinalReadSummary {
@@ -66,6 +68,31 @@ export async function readFromEveryNode(
     if (result.status === 'rejected') throw result.reason;
     return isExcused(result.value.ok) ? [] : result.value;
   });
+}
+
+/** Like `readFromEveryNode`, but several clients of each node share the reads, which must not depend on each other. */
+export async function readInParallel(
+  options: Omit<FinalReadsOptions, 'createSequence'>,
+): Promise<readonly NodeFinalReadSummary[]> {
+  const { nodes, invocations: reads, firstProcess } = options;
+  const shares = Map.groupBy(reads, (_, i) => i % READERS_PER_NODE);
+  // A client takes a new process id for each session, and after each read without a response.
+  const ids = nodes.length * (2 * Math.ceil(reads.length / READERS_PER_NODE) + 1);
+  // Wait for all clients even if one fails: none may still write to the history afterwards.
+  const summaries = await awaitAllSettled(
+    Array.from(shares, ([i, invocations]) =>
+      readFromEveryNode({ ...options, invocations, firstProcess: firstProcess + i * ids }),
+    ),
+  );
+  return Array.from(
+    Map.groupBy(summaries.flat(), ({ node }) => node),
+    ([node, own]) => ({
+      node,
+      reads: own.reduce((sum, one) => sum + one.reads, 0),
+      ok: own.reduce((sum, one) => sum + one.ok, 0),
+      error: own.find(({ error }) => error !== undefined)?.error,
+    }),
+  );
 }
 
 async function readFromNode(

@@ -9,7 +9,7 @@ import { makeRandom } from '../../lib/prng.ts';
 import { type FinishedOperation, HistoryRecorder } from '../recorder.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
-import { readFromEveryNode } from './final-reads.ts';
+import { readFromEveryNode, readInParallel } from './final-reads.ts';
 import { runGeneratorOnClients, type InterpreterOptions } from './interpreter.ts';
 import { createClosedLoopPacer, createOpenLoopPacer } from './pace.ts';
 
@@ -218,6 +218,24 @@ test('every final read is sent to every node, with a separate process id per nod
     '42 n3 a',
     '42 n3 b',
   ]);
+});
+
+test('parallel final reads reach every node once, and no two clients share a process id', async () => {
+  const { clock, events, options } = setUp(async ({ key }, node) =>
+    node === 'n2' && key === '7' ? { type: 'info', error: 'timeout' } : ok,
+  );
+  const invocations = Array.from({ length: 40 }, (_, i) => ({ f: 'read', key: `${i}`, value: 0 }));
+  const answers = await clock.drive(
+    readInParallel({ ...options, invocations, firstProcess: 0, startsSession: () => true }),
+  );
+  expect(answers).toEqual([
+    { node: 'n1', reads: 40, ok: 40, error: undefined },
+    { node: 'n2', reads: 40, ok: 39, error: 'timeout' },
+    { node: 'n3', reads: 40, ok: 40, error: undefined },
+  ]);
+  const invokes = events.filter(({ type }) => type === 'invoke');
+  expect(new Set(invokes.map(({ node, key }) => `${node} ${key}`)).size).toBe(120);
+  expect(new Set(invokes.map(({ process }) => process)).size).toBe(120);
 });
 
 test('final reads give up on a node that does not respond', async () => {

@@ -1,6 +1,7 @@
 import type { Invocation } from '../../contracts/client.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
+import { classifyOperation } from '../outage-watch.ts';
 
 /**
  * The node that a client reads from: its assigned node (`any`), the last known leader, or a
@@ -78,18 +79,20 @@ export function createClientNodeChooser(options: ClientRoutingOptions): ClientNo
     const others = members().filter((node) => node !== lastLeader);
     return others.length === 0 ? lastLeader : assignRoundRobin(others)(diverted++);
   };
-  const avoidReadOnlyNode = (client: number, node: NodeId): NodeId => {
-    if (getsOnlyReads?.(node) !== true) return node;
+  const avoidReadOnlyNode = (client: number, node: NodeId, invocation: Invocation): NodeId => {
+    if (getsOnlyReads?.(node) !== true || classifyOperation({ invocation }, true) === 'read')
+      return node;
     const others = members().filter((other) => !getsOnlyReads(other));
     return others.length === 0 ? node : assignRoundRobin(others)(client);
   };
-  return (client, { f }) => {
+  return (client, invocation) => {
+    const { f } = invocation;
     const bound = assignedNode(client);
     if (readFrom === 'any' || !isRead(f)) {
       const node = leaderRouting?.needsLeader(f)
         ? preferLeader(client, bound, leaderRouting)
         : bound;
-      return isRead(f) ? node : avoidReadOnlyNode(client, node);
+      return isRead(f) ? node : avoidReadOnlyNode(client, node, invocation);
     }
     lastLeader = leader() ?? lastLeader;
     if (lastLeader === undefined) return bound;

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Target } from '../../contracts/target.ts';
+import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
 import { CLUSTER_KINDS } from '../cluster-kinds/index.ts';
 import { NETNS_CLUSTER_KIND } from '../cluster-kinds/netns.ts';
@@ -84,6 +85,20 @@ test.each(['partition:link=n1->n9', 'noise:link=n2->n2', 'slow:sender=shard'])(
     });
   },
 );
+
+test.each([
+  ['link=n1->n2', ['n2', 'n3'], false],
+  ['link=n1->n2', ['n2', 'n1'], false],
+  ['sender=n1', ['n2'], false],
+  ['link=n1->n2', ['n1', 'n2'], true],
+  ['link', ['n3', 'n1'], true],
+])('a schedule may give partition:%s the nodes %j: %s', async (shape, nodes, isValid) => {
+  using project = new ScratchProject();
+  const faults = [{ kind: 'partition', shape, at: '1s', duration: '1s', nodes }];
+  const schedule = project.write('faults.json', JSON.stringify({ schema: 1, faults }));
+  const outcome = await load({}, { schedule }).then(() => 'valid', String);
+  expect(outcome).toMatch(isValid ? 'valid' : /contradict the shape/);
+});
 
 test('a hunt loses responses only with link proxies, and never depends on responses', async () => {
   const local = await load({});

@@ -7,7 +7,6 @@ import type { NodeId } from '../../contracts/names.ts';
 import type { Nemesis, NemesisShape, PlannedFault } from '../../contracts/nemesis.ts';
 import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { makeRandom } from '../../lib/prng.ts';
 import { assignRoles, CLIENTS_ROLE, parseRoleName } from '../../lib/roles.ts';
 import type { ClusterKind } from '../cluster-kinds/kind.ts';
 import type { SystemUnderTest } from '../system.ts';
@@ -124,26 +123,37 @@ export function requireKnownRoles(
   }
 }
 
-/** @throws UserError (`usage`, GONG-E023) if a directed shape selects no link between these nodes */
+/** @throws UserError (`usage`, GONG-E023) if a directed shape selects no link between these nodes, or not the named one */
 export function requireKnownLinks(
   { target, nodes: count, spares }: Pick<SystemUnderTest, 'target' | 'nodes' | 'spares'>,
   nodes: readonly NodeId[],
-  faults: readonly Pick<PlannedFault, 'kind' | 'shape'>[],
+  faults: readonly Pick<PlannedFault, 'kind' | 'shape' | 'resolved'>[],
 ): void {
   const roles = assignRoles(target.roles, { nodes, spares: nodes.slice(count, count + spares) });
   const view = { nodes, voters: nodes.slice(0, count), leader: undefined, ...(roles && { roles }) };
-  const unknown = faults.find((fault) => {
-    const shape = lookUpShape(fault);
-    return shape?.isDirected === true && shape.resolve(view, makeRandom(0)) === undefined;
-  });
-  if (unknown === undefined) return;
-  const ends = [...nodes, ...(target.roles ?? []).map(({ name }) => name)];
-  throw usageError({
-    code: 'GONG-E023',
-    what: `${unknown.kind}:${unknown.shape} selects no link`,
-    why: `a link joins two different nodes, and the possible ends are ${ends.join(', ')} and *`,
-    fix: 'correct the ends, or increase --nodes',
-  });
+  for (const { resolved, ...fault } of faults) {
+    // A spare node may have become a member before a recorded fault.
+    const own = resolved === undefined ? view : { ...view, voters: nodes };
+    const possible = lookUpShape(fault)?.listDirectedVictims?.(own);
+    const spec = `${fault.kind}:${fault.shape}`;
+    if (possible?.length === 0) {
+      const ends = [...nodes, ...(target.roles ?? []).map(({ name }) => name)];
+      throw usageError({
+        code: 'GONG-E023',
+        what: `${spec} selects no link`,
+        why: `a link joins two different nodes, and the possible ends are ${ends.join(', ')} and *`,
+        fix: 'correct the ends, or increase --nodes',
+      });
+    }
+    const named = resolved?.victims.join(', ');
+    if (named !== undefined && possible?.some((one) => one.join(', ') === named) === false)
+      throw usageError({
+        code: 'GONG-E023',
+        what: `the nodes ${named} contradict the shape of ${spec}`,
+        why: `"nodes" lists the ends that the shape selects, such as ${JSON.stringify(possible[0])}`,
+        fix: 'correct or remove "nodes" in the schedule',
+      });
+  }
 }
 
 function unsupportedLinkError(spec: string, why: string, fix: string): Error {

@@ -1,5 +1,6 @@
 import { PARTITION_STEP_SHAPES } from '../../../../nemesis/clock.ts';
-import { SECOND } from '../../../lib/duration.ts';
+import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
+import { isKill } from '../schedules.ts';
 import {
   findFault,
   findMissingFailover,
@@ -11,6 +12,7 @@ import { isPartition } from '../../../plan/faults/drawable-faults.ts';
 const CUT_FAILOVERS = 2;
 const CLOCK_LANE = 1;
 const CUT_WAIT_NS = 10 * SECOND;
+const RESTART = { stepNs: SECOND, downNs: 100 * MILLISECOND, waitNs: 2 * SECOND };
 
 function findClockKind({ faults }: ScenarioMeans): string | undefined {
   return faults.find(
@@ -79,4 +81,33 @@ export const leaseSteps: HuntScenario = {
     return schedule.faults;
   },
   hasReachedGoal: (run) => clockStep.hasReachedGoal(run),
+};
+
+/**
+ * All clocks run ahead and return, and then a node of each role behind the frontends restarts. It
+ * must not issue a timestamp or an ID below those that it has issued before.
+ */
+export const restartAfterStep: HuntScenario = {
+  name: 'restart-after-step',
+  load: 'any',
+  // The timestamps of a correct store may now stand still for an hour, so that nothing expires.
+  isLast: true,
+  findMissingMeans(means) {
+    if (!means.isTiered) return 'several roles and no leader';
+    if (findClockKind(means) === undefined) return 'clock steps';
+    return findFault(means, [isKill], 'one') === undefined ? 'a kill of one node' : undefined;
+  },
+  draw(schedule) {
+    const { context } = schedule;
+    const step = schedule.vary('+1h', '+2s', '+20s');
+    // Equal steps of all nodes respect any limit on their offset.
+    schedule.add({ kind: findClockKind(context) ?? '', shape: `all=${step}` }, RESTART.stepNs);
+    for (const role of context.backends) {
+      const kill = schedule.find([isKill], `role=${role}`, 'one');
+      schedule.addAfterWrite(kill, RESTART.downNs, RESTART.waitNs);
+    }
+    return schedule.faults;
+  },
+  hasReachedGoal: (run) =>
+    clockStep.hasReachedGoal(run) && run.faults.some(({ processes }) => processes.length > 0),
 };

@@ -1,7 +1,7 @@
 import { isLeaderlessService } from '../../../contracts/servers.ts';
 import type { ConsistencyPromise, Target } from '../../../contracts/target.ts';
 import { listBackendRoles } from '../../../lib/roles.ts';
-import { clockStep, leaseSteps } from './clock-step.ts';
+import { clockStep, leaseSteps, restartAfterStep } from './clock-step.ts';
 import { deposedLeader } from './deposed-leader.ts';
 import { directedCuts } from './directed-cuts.ts';
 import { followerBehindSnapshot } from './follower-behind-snapshot.ts';
@@ -13,6 +13,7 @@ import { longOutage } from './long-outage.ts';
 import { missedWrites } from './missed-writes.ts';
 import { noisyConnections } from './noisy-connections.ts';
 import { outdatedMinority } from './outdated-minority.ts';
+import { readingFrontend } from './reading-frontend.ts';
 import { restartAll } from './restart-all.ts';
 import { returningLeader } from './returning-leader.ts';
 import type { HuntScenario, ScenarioMeans } from './scenario.ts';
@@ -55,6 +56,8 @@ const LINK_SCENARIOS = [lostResponses, pausedInstance, cutLinks];
 /** Noise and directed cuts also break links, so a store with tiers starts with the outages. */
 export const TIER_SCENARIOS: readonly HuntScenario[] = [
   serverOutage,
+  restartAfterStep,
+  readingFrontend,
   pausedInstance,
   lostResponses,
   cutLinks,
@@ -64,6 +67,8 @@ export const HUNT_SCENARIOS: readonly HuntScenario[] = [
   ...STORE_SCENARIOS,
   ...LINK_SCENARIOS,
   serverOutage,
+  readingFrontend,
+  restartAfterStep,
   leaseSteps,
 ];
 
@@ -105,5 +110,7 @@ function listForArchitecture(target: Target): readonly HuntScenario[] {
   if (isLeaderlessService(target)) return [...LINK_SCENARIOS, serverOutage, restartAll];
   if ((target.roles?.length ?? 0) < 2) return STORE_SCENARIOS;
   const onLinks = listBackendRoles(target).length > 0 ? LINK_SCENARIOS : [];
-  return STORE_SCENARIOS.toSpliced(1, 0, ...onLinks, serverOutage);
+  const ofTiers =
+    onLinks.length > 0 && !target.hasLeader ? [readingFrontend, restartAfterStep] : [];
+  return STORE_SCENARIOS.toSpliced(1, 0, ...onLinks, serverOutage, ...ofTiers);
 }

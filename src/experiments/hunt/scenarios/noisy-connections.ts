@@ -38,7 +38,7 @@ export const noisyConnections: HuntScenario = {
     // The instance of a service need not be able to start while its connections break.
     if (mayOverlap && !schedule.context.isService) addKills(schedule, endNs);
     // The step or its heal sets the clocks back, and a node that then restarts must not reissue a timestamp.
-    if (mayOverlap && turn % 2 === 1 && limits.faultsAtOnce > LANES.clocks) {
+    if (mayOverlap && turn % 3 === 2 && limits.faultsAtOnce > LANES.clocks) {
       const step = schedule.find([isClockStep], 'all');
       schedule.addAlongside(step, durationNs, { lane: LANES.clocks, isOptional: true });
     }

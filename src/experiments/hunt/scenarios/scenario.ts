@@ -45,6 +45,8 @@ export interface ScenarioMeans {
   readonly nodes: number;
   /** The nodes that hold data, and that another node could replace. */
   readonly replaceableNodes: readonly NodeId[];
+  /** The nodes to which the clients connect. */
+  readonly servingNodes: readonly NodeId[];
   /** Without `hasLeader`: whether the loss of a node has been followed by a failover. Undefined until a trial has shown that. */
   readonly failsOver?: boolean | undefined;
   /** Whether any two of `faults` may be active at once. */
@@ -94,6 +96,8 @@ export interface HuntScenario {
   readonly load: 'any' | 'writes' | 'open';
   /** Whether only an audit shows the damage that the scenario may cause. */
   readonly needsAudit?: true;
+  /** Whether the scenario leaves the store in a state that would hide the bugs of later ones. */
+  readonly isLast?: true;
   /** Whether the goal includes a snapshot that a node has installed. */
   readonly needsSnapshot?: true;
   /** Whether the operations of the store could hide the bugs that the scenario exposes. */

@@ -54,7 +54,7 @@ function defineScenario(
         if (!schedule.hasTime()) break;
         const factor = schedule.isVariation ? drawLogUniform(VARIED_DURATION, random) : 1;
         schedule.add(fault, factor * durationNs, { on: 'write', waitNs: RECOVERY_NS_MAX });
-        schedule.atNs += GAP_NS;
+        schedule.atNs += prolongsCommits ? WARM_UP_NS : GAP_NS;
       }
       if (prolongsCommits) schedule.prolongCommits();
       else if (stopsNodes && !context.isService) schedule.widenRoundTrips();

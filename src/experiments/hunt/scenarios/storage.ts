@@ -28,8 +28,8 @@ const STARTUP_NS_MAX = 40 * SECOND;
 /** The expected time for which a fault waits for its site, and for the sites of the recovery. */
 const SITE_WAIT_NS = 1_500 * MILLISECOND;
 const CRASHES_PER_TURN = 3;
-const ROLE_FAILURES_PER_TURN = 8;
-const ROLE_FAILURE_GAP_NS = 700 * MILLISECOND;
+const ROLE_FAILURES_PER_TURN = 20;
+const ROLE_FAILURE_GAP_NS = 500 * MILLISECOND;
 /** An isolation that provokes sites lasts for this many writes, within these limits. */
 const PROVOCATION = { writes: 700, leastNs: 600 * MILLISECOND, mostNs: 4 * SECOND, lane: 1 };
 /** The recovered nodes of a store without a leader serve without one of their peers for this long. */
