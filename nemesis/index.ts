@@ -8,6 +8,7 @@ import { crashPoint } from './crash-point.ts';
 import { CUSTOM_FAULT_SHAPE } from './custom.ts';
 import { damage } from './damage.ts';
 import { directedLinksCut } from './directed-links.ts';
+import { disconnect } from './disconnect.ts';
 import { disk } from './disk.ts';
 import { exec } from './exec.ts';
 import { flap } from './flap.ts';
@@ -34,16 +35,16 @@ import { wipe } from './wipe.ts';
 export const nemeses: ReadonlyMap<string, Nemesis> = new Map(
   [partition, disk, power, crashPoint, damage, clock, cpu, memory, kill, pause, slow, reset]
     .concat([noise, loss, bandwidth, rolling, exec, wipe, membership, transfer, flap])
-    .concat([duplicate, reorder])
+    .concat([duplicate, reorder, disconnect])
     .map((nemesis) => [nemesis.kind, nemesis]),
 );
 
-/** Targets could declare a fault of this name before it was built in. Theirs takes precedence. */
-export const REPLACEABLE_KIND: string = noise.kind;
+/** Targets could declare faults of these names before they were built in. Theirs take precedence. */
+export const REPLACEABLE_KINDS: ReadonlySet<string> = new Set([noise.kind, disconnect.kind]);
 
 /** Returns undefined unless the fault is a built-in one. */
 export function lookUpNemesis(fault: Pick<PlannedFault, 'kind' | 'shape'>): Nemesis | undefined {
-  const isReplaced = fault.kind === REPLACEABLE_KIND && fault.shape === CUSTOM_FAULT_SHAPE.shape;
+  const isReplaced = REPLACEABLE_KINDS.has(fault.kind) && fault.shape === CUSTOM_FAULT_SHAPE.shape;
   return isReplaced ? undefined : nemeses.get(fault.kind);
 }
 

@@ -3,14 +3,18 @@
  * `role=clients` for Gong's clients.
  */
 import type { Cluster, LinkControl, LinkTraffic } from '../contracts/cluster.ts';
+import type { ClientControl } from '../contracts/machine.ts';
 import { type Link, type NodeId, nodeId } from '../contracts/names.ts';
 import { defined } from '../lib/assert.ts';
 import { CLIENTS_ROLE, parseRoleName, type RolesByNode } from '../lib/roles.ts';
 import { extendCluster } from './extend-cluster.ts';
+import { RequestAbandoner } from './local/abandoned-requests.ts';
 import { LinkProxyManager } from './local/link-table.ts';
 import { HOST, type LinkFault } from './local/protocol.ts';
 
 export const CLIENTS_END: NodeId = nodeId(`role=${CLIENTS_ROLE}`);
+
+const toNode = (to: NodeId): Link => ({ from: CLIENTS_END, to });
 
 /**
  * Takes over the cluster, also if it throws.
@@ -23,11 +27,10 @@ export async function withRoleLinks(
   proxiesClients: boolean,
 ): Promise<Cluster> {
   const { links: between } = cluster;
-  if (between === undefined || (roles === undefined && !proxiesClients)) return cluster;
+  if (!proxiesClients && (between === undefined || roles === undefined)) return cluster;
   await using opening = new AsyncDisposableStack();
   opening.use(cluster);
   const clients = opening.use(new LinkProxyManager());
-  const toNode = (to: NodeId): Link => ({ from: CLIENTS_END, to });
   await clients.startProxies(
     (proxiesClients ? cluster.nodes : []).map((node) => {
       const { hostname: targetHost, port } = new URL(cluster.url(node));
@@ -36,12 +39,38 @@ export async function withRoleLinks(
   );
   const owned = opening.move();
   return extendCluster(cluster, {
-    links: createRoleLinkControl(between, clients, roles, proxiesClients ? CLIENTS_END : undefined),
+    ...(between && {
+      links: createRoleLinkControl(between, clients, roles, proxiesClients ? CLIENTS_END : undefined),
+    }),
     ...(proxiesClients && {
+      clients: createClientControl(clients),
       proxiedUrl: (node) => `http://${HOST}:${clients.portOf(toNode(node))}`,
     }),
     [Symbol.asyncDispose]: () => owned.disposeAsync(),
   });
+}
+
+function createClientControl(proxies: LinkProxyManager): ClientControl {
+  // The link control numbers its faults upwards.
+  let lastFault = 0;
+  return {
+    abandonRequests(nodes, { probability, seed }) {
+      const active = nodes.map((node) => {
+        const abandoner = new RequestAbandoner({ probability, seed: `${seed}/${node}` });
+        proxies.injectAbandoner(--lastFault, toNode(node), abandoner);
+        return { node, abandoner, fault: lastFault };
+      });
+      return {
+        get seen() {
+          return active.map(({ node, abandoner: { truncated, delivered } }) => {
+            return { type: 'disconnects', node, truncated, delivered } as const;
+          });
+        },
+        [Symbol.asyncDispose]: async () => active.forEach(({ fault }) => proxies.heal(fault)),
+      };
+    },
+    healAll: () => proxies.healAll(),
+  };
 }
 
 function createRoleLinkControl(

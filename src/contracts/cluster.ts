@@ -1,6 +1,6 @@
 import type { Json } from '../../checker/index.ts';
 import type {
-  ClockControl,
+  ClientControl, ClockControl,
   ResourceControl,
   RestartControl,
   NodeVersionSelector,
@@ -488,6 +488,8 @@ export interface Cluster extends AsyncDisposable {
   readonly proxiedUrl?: (node: NodeId) => string;
   readonly processes?: ProcessControl;
   readonly links?: LinkControl;
+  /** Present with `proxiedUrl`. */
+  readonly clients?: ClientControl;
   /** Present if Gong routes the messages of the nodes. */
   readonly messages?: MessageNetwork;
   /** True if `links` acts only on the connections that nodes open to the addresses in `peers`. */
@@ -526,6 +528,8 @@ export type Capability =
   /** The cluster has `links.throttle`. */
   | 'bandwidth'
   | 'messages'
+  /** Gong can proxy the connections of its clients, even if it cannot reach the links between the nodes. */
+  | 'clients'
   | 'clocks'
   | 'resources'
   | 'disks'

@@ -73,8 +73,21 @@ export interface NodeVersionSelector {
 /** `kill` sends SIGKILL and the others SIGTERM. The last two start the node with another version. */
 export type RestartKind = 'stop' | 'kill' | 'upgrade' | 'downgrade';
 
-/** An observation of a node's clock, resources or restart. */
-export type NodeObservation = ClockObservation | ResourceObservation | RestartObservation;
+/** The requests to one node whose clients disconnected. */
+export interface DisconnectObservation {
+  readonly type: 'disconnects';
+  readonly node: NodeId;
+  /** The requests of which the node received only a part, and those that it received as sent. */
+  readonly truncated: number;
+  readonly delivered: number;
+}
+
+/** An observation of a node's clock, resources, restart or clients. */
+export type NodeObservation =
+  | ClockObservation
+  | ResourceObservation
+  | RestartObservation
+  | DisconnectObservation;
 
 /** An active fault with the observations of its victims. */
 export interface ActiveObservedFault extends AsyncDisposable {
@@ -100,6 +113,23 @@ export interface ClockControl {
     everyNs?: number,
   ): Promise<ActiveObservedFault>;
   healAll(): Promise<void>;
+}
+
+/** The strength of `ClientControl.abandonRequests`. */
+export interface Abandonment {
+  /** The chance that a chunk of a request is the last of its connection. */
+  readonly probability: number;
+  readonly seed: string;
+}
+
+/** Acts on the connections of Gong's clients. */
+export interface ClientControl {
+  /**
+   * Closes single connections to the nodes until disposal, either within a request or while the node
+   * works on one. A node receives a prefix of the bytes that the client has sent.
+   */
+  abandonRequests(nodes: readonly NodeId[], strength: Abandonment): ActiveObservedFault;
+  healAll(): void;
 }
 
 /** Limits the CPU and memory of nodes. */

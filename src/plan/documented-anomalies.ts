@@ -1,6 +1,6 @@
 import { ISOLATION_LEVELS } from '../../checker/index.ts';
 import { DECLARED_FAULT_SHAPE } from '../../nemesis/custom.ts';
-import { nemeses, REPLACEABLE_KIND } from '../../nemesis/index.ts';
+import { nemeses, REPLACEABLE_KINDS } from '../../nemesis/index.ts';
 import { levelAllowsLag } from '../contracts/allowance.ts';
 import type { Weakness } from '../contracts/anomaly.ts';
 import { FAULT_EFFECTS, isFaultEffect } from '../contracts/fault-effects.ts';
@@ -84,7 +84,7 @@ export function describeIgnoredMembers(promise: ConsistencyPromise): readonly st
 
 /** Returns why a target cannot declare a fault of this name, or undefined if it can. */
 export function findDeclaredNameProblem(name: string): string | undefined {
-  if (nemeses.has(name) && name !== REPLACEABLE_KIND) return `${name} is a built-in kind of fault`;
+  if (nemeses.has(name) && !REPLACEABLE_KINDS.has(name)) return `${name} is a built-in kind of fault`;
   if (isFaultEffect(name)) return `${name} is an effect of faults`;
   if (name === 'none') return '--nemesis none selects no fault';
   return /^[a-zA-Z][\w-]{0,39}$/.test(name)

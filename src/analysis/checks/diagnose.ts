@@ -6,6 +6,7 @@ import type { DocumentedAnomalies } from '../../results/manifest.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { readRunEvidence, type RunViolationsAndFaults } from '../anomalies/classify.ts';
+import { nameAbandonedRequests } from '../anomalies/diagnosis/abandoned-requests.ts';
 import { withoutRaft } from '../anomalies/diagnosis/catalog.ts';
 import { withCircumstances } from '../anomalies/diagnosis/circumstances.ts';
 import { listExcuses, summarizeByKindAndDiagnosis } from '../anomalies/excuses.ts';
@@ -70,9 +71,10 @@ export async function assessViolations<Verdict extends JudgeVerdict | undefined>
     weaknesses,
     expectations,
   });
-  const diagnoses = summaries.diagnoses.map((one) =>
+  const explained = summaries.diagnoses.map((one) =>
     withCircumstances(isRaft ? one : withoutRaft(one), verdict, run.events),
   );
+  const diagnoses = await nameAbandonedRequests(explained, run);
   const assessment = {
     ...summaries,
     diagnoses,

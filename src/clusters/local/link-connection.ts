@@ -1,4 +1,5 @@
 import { connect, type Socket } from 'node:net';
+import type { AbandonAction } from './abandoned-requests.ts';
 import type { LinkFaultState } from './link-gate.ts';
 import type { NoiseSource } from './link-noise.ts';
 import { DelayedSocketForwarder } from './link-pipe.ts';
@@ -43,6 +44,7 @@ export class LinkConnection {
     down.setNoDelay(true);
     this.#requestPipe = new DelayedSocketForwarder(down, this.#gate, this.#gate.forth, {
       reset: () => this.#break(),
+      abandon: (action) => this.#abandon(action),
     });
     this.#watchSocketClose(down);
     if (this.#gate.isOpen) this.#connectToTarget();
@@ -106,6 +108,22 @@ export class LinkConnection {
     if (this.#gate.isOpen) this.#closeBothSides();
   }
 
+  /** The client loses its connection at once, so that no response reaches it. */
+  #abandon({ afterMs, isReset }: AbandonAction): void {
+    if (this.#isBroken) return;
+    this.#isBroken = true;
+    if (!this.#gate.isOpen) return;
+    resetSocket(this.#client);
+    const end = (): void => {
+      if (!this.#gate.isOpen) return;
+      if (isReset) this.destroy();
+      else this.#server?.destroy();
+    };
+    // A timer takes at least a millisecond, in which a fast node would have finished.
+    if (afterMs < 0.5) end();
+    else this.#timer = setTimeout(end, Math.round(afterMs));
+  }
+
   /** Propagates a broken connection to both sides. */
   #closeBothSides(): void {
     if (this.#isResetRequested) this.#gate.addToCounter('resets', 1);
@@ -133,7 +151,14 @@ export class LinkConnection {
   #watchResponses(up: Socket): (chunk: Buffer) => boolean {
     const firstChunks = new WeakSet<Buffer>();
     let answeredBytes = 0;
+    let requestedMs: number | undefined;
+    this.#client.on('data', () => {
+      if (this.#gate.abandoners.length > 0) requestedMs = performance.now();
+    });
     up.on('data', (chunk: Buffer) => {
+      if (requestedMs !== undefined)
+        this.#gate.abandoners[0]?.recordResponse(performance.now() - requestedMs);
+      requestedMs = undefined;
       const { bytesWritten } = up;
       if (this.#gate.losesResponses && bytesWritten > answeredBytes) firstChunks.add(chunk);
       answeredBytes = bytesWritten;

@@ -1,6 +1,7 @@
 import type { LinkDelay, LinkTraffic } from '../../contracts/cluster.ts';
 import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
+import type { RequestAbandoner } from './abandoned-requests.ts';
 import type { NoiseAction, NoiseSource } from './link-noise.ts';
 
 /** The counters that a proxy can measure. Only the kernel sees packets. */
@@ -33,6 +34,8 @@ export class LinkFaultState {
   /** The `performance.now()` time from which each loss takes its next response. */
   readonly #responseLosses = new Map<ResponseLoss, number>();
   readonly #noiseSources = new Set<NoiseSource>();
+  /** The active faults `disconnect`, of which the oldest acts. */
+  abandoners: readonly RequestAbandoner[] = [];
   /** The directions to the destination node and back. */
   readonly forth: LinkDirectionState = { freeMs: 0 };
   readonly back: LinkDirectionState = { freeMs: 0 };

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import type { AbandonAction } from './abandoned-requests.ts';
 import type { LinkDirectionState, LinkFaultState } from './link-gate.ts';
 import type { NoiseAction, NoiseSource } from './link-noise.ts';
 
@@ -17,7 +18,7 @@ interface DueTimes {
 }
 
 interface DrawnNoise {
-  readonly action: NoiseAction | undefined;
+  readonly action: NoiseAction | AbandonAction | undefined;
   readonly drawnMs: number;
 }
 
@@ -29,6 +30,8 @@ interface ForwarderOwner {
   readonly reset: () => void;
   /** Called when a chunk is due. Returns true if the connection is to be reset instead. */
   readonly loses?: (chunk: Buffer) => boolean;
+  /** Ends the connection after the last bytes of a request. Absent in the direction of the responses. */
+  readonly abandon?: (action: AbandonAction) => void;
 }
 
 /**
@@ -137,7 +140,14 @@ export class DelayedSocketForwarder {
       sink.end();
       return;
     }
-    const { action, drawnMs } = (this.#noise ??= this.#drawNoise());
+    const { action, drawnMs } = (this.#noise ??= this.#drawNoise(next));
+    if (action?.type === 'abandon') {
+      // Nothing follows this write.
+      this.#isWriting = true;
+      this.#gate.addToCounter('forwardedBytes', action.bytes);
+      sink.write(next.subarray(0, action.bytes), () => this.#owner.abandon?.(action));
+      return;
+    }
     if (action?.type === 'hold' && !this.#isDueElseSchedule(drawnMs + action.holdMs)) return;
     if (action?.type === 'reset-before' || this.#owner.loses?.(next) === true) {
       this.#owner.reset();
@@ -166,8 +176,9 @@ export class DelayedSocketForwarder {
     this.forwardDueData();
   }
 
-  #drawNoise(): DrawnNoise {
-    const action = this.#gate.drawNoise();
+  #drawNoise(chunk: Buffer): DrawnNoise {
+    const abandoner = this.#owner.abandon && this.#gate.abandoners[0];
+    const action = abandoner?.draw(chunk.length) ?? this.#gate.drawNoise();
     return action === undefined ? NO_NOISE : { action, drawnMs: performance.now() };
   }
 

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { LinkDelay, LinkTraffic } from '../../contracts/cluster.ts';
+import type { RequestAbandoner } from './abandoned-requests.ts';
 import { LinkConnection, type LinkTarget } from './link-connection.ts';
 import { LinkFaultState, type ResponseLoss, type Throttle } from './link-gate.ts';
 import type { NoiseSource } from './link-noise.ts';
@@ -107,6 +108,13 @@ export class LinkProxy implements AsyncDisposable {
   removeNoise(source: NoiseSource): void {
     this.#gate.removeNoise(source);
     for (const connection of this.#connections) connection.endHolds(source);
+  }
+
+  /** See `ClientControl.abandonRequests`. Returns the function that heals the fault. */
+  addAbandoner(abandoner: RequestAbandoner): () => void {
+    const gate = this.#gate;
+    gate.abandoners = [...gate.abandoners, abandoner];
+    return () => void (gate.abandoners = gate.abandoners.filter((one) => one !== abandoner));
   }
 
   /** Resets all connections and returns their number. On a cut link, this waits for the heal. */

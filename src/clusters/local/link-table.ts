@@ -2,6 +2,7 @@ import type { LinkTraffic } from '../../contracts/cluster.ts';
 import type { Link } from '../../contracts/names.ts';
 import { assert, assertNever, defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
+import type { RequestAbandoner } from './abandoned-requests.ts';
 import { LinkSocksProxy } from './link-dialer.ts';
 import { NoiseSource } from './link-noise.ts';
 import { LinkProxy } from './link-proxy.ts';
@@ -67,6 +68,12 @@ export class LinkProxyManager implements AsyncDisposable {
   inject(fault: number, links: readonly Link[], what: LinkFault): void {
     assert(!this.#heals.has(fault), `fault ${fault} is already active`);
     this.#heals.set(fault, applyFault(this.#proxiesOf(links), what));
+  }
+
+  /** Like `inject`, for a fault whose counters the caller reads in this process. */
+  injectAbandoner(fault: number, link: Link, abandoner: RequestAbandoner): void {
+    assert(!this.#heals.has(fault), `fault ${fault} is already active`);
+    this.#heals.set(fault, this.#getLinkProxy(link).addAbandoner(abandoner));
   }
 
   /** Has no effect if the fault is already healed. */

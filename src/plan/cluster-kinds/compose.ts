@@ -1,3 +1,4 @@
+import { CLIENTS_ROLE } from '../../lib/roles.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import type { ComposeStack } from '../../clusters/docker/compose/stack.ts';
 import type { ArrangedStack } from '../flags/arrange-services.ts';
@@ -25,6 +26,10 @@ export function createComposeKind(stack: ArrangedStack): ClusterKind {
     isExclusive: true,
     mayHaveKeys: true,
     nodeCount: stack.nodes.length,
+    // A role of this name takes the place of Gong's clients.
+    capabilities: DOCKER_CLUSTER_KIND.capabilities.difference(
+      new Set(stack.roles.has(CLIENTS_ROLE) ? ['clients'] : []),
+    ),
     serviceRoles: [...stack.roles.keys()],
     recordedSettings: { services: stack.nodes.map(({ service }) => service) },
     unsupportedFaults: new Map([

@@ -27,6 +27,7 @@ export const LOCAL_CLUSTER_KIND: ClusterKind = {
   capabilities: new Set([
     'processes',
     'links',
+    'clients',
     'hooks',
     'membership',
     'leadership',

@@ -1,4 +1,5 @@
 import { CUSTOM_FAULT_SHAPE } from '../../../nemesis/custom.ts';
+import { disconnect } from '../../../nemesis/disconnect.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import { partition } from '../../../nemesis/partition.ts';
 import { reset } from '../../../nemesis/reset.ts';
@@ -126,6 +127,7 @@ function listCombinedFaults(
   survives: readonly string[],
 ): readonly string[] {
   return [...faults.nemeses.values()]
+    .filter(({ kind }) => kind !== disconnect.kind)
     .filter(({ combines }) => combines?.every((kind) => survives.includes(kind)) === true)
     .map(({ kind }) => kind)
     .filter((kind) => !namesKind(survives, kind) && !system.unsupportedFaults.has(kind));
@@ -139,10 +141,12 @@ function widenToImpliedKinds(survives: readonly string[]): readonly string[] {
   return survives.map((spec) => implied.find(({ kind }) => namesKind([spec], kind))?.kind ?? spec);
 }
 
-/** A store that survives every partition also survives resets and delays. */
+/** A store that survives every partition also survives resets and delays, and any client may disconnect. */
 function listMilderLinkFaults(plan: FaultContext, survives: readonly string[]): readonly string[] {
-  if (!survives.includes(partition.kind) || isWeakUnderPartitions(plan)) return [];
-  return [slow.kind, reset.kind].filter(
+  if (isWeakUnderPartitions(plan)) return [];
+  const ofPartitions = survives.includes(partition.kind) ? [slow.kind, reset.kind] : [];
+  const ofClients = plan.system.capabilities.has(disconnect.requires) ? [disconnect.kind] : [];
+  return [...ofPartitions, ...ofClients].filter(
     (kind) => !namesKind(survives, kind) && !plan.system.unsupportedFaults.has(kind),
   );
 }
@@ -179,5 +183,6 @@ export function findDelayKind(
   if (named !== undefined || !drawable.some(isPartition) || isWeakUnderPartitions(plan))
     return undefined;
   const target = { ...plan.system.target, survives: [kind], faults: undefined };
-  return listDrawableFaults({ ...plan, system: { ...plan.system, target } })[0]?.kind;
+  const alone = listDrawableFaults({ ...plan, system: { ...plan.system, target } });
+  return alone.some((one) => one.kind === kind) ? kind : undefined;
 }
