@@ -320,7 +320,7 @@ export class Audit {
     const { observer, settleNs, signal } = this.#options;
     using _probing = observer.probeFaster();
     await observer.probeAllNodes();
-    await observer.waitUntil(() => observer.isSettled(), settleNs, signal);
+    await observer.waitUntilSettled(settleNs, signal);
     await observer.waitUntil(() => observer.laggingVoters().length === 0, CATCH_UP_NS_MAX, signal);
   }
 

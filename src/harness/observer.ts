@@ -18,6 +18,8 @@ import type { ProbeSample } from './protocol-checks.ts';
 const PROBE_INTERVAL_NS = 200 * MILLISECOND;
 const FAST_PROBE_INTERVAL_NS = 20 * MILLISECOND;
 const PROBE_TIMEOUT_NS = 500 * MILLISECOND;
+/** The first pause before a silent node is probed again. It grows with the time waited. */
+const RESTART_PROBE_PAUSE_NS_MIN = 5 * MILLISECOND;
 const STATUS_TTL_NS = SECOND;
 const CONDITION_POLL_NS = 20 * MILLISECOND;
 const ROLE_CHANGES_KEPT_MAX = 10_000;
@@ -264,6 +266,23 @@ export class ClusterStatusPoller {
       await clock.sleep(Math.min(pollNs, leftNs), signal);
     }
     return true;
+  }
+
+  /** Waits for `isSettled`. A node that restarts quickly is noticed before its next periodic probe. */
+  async waitUntilSettled(withinNs: number, signal: AbortSignal): Promise<void> {
+    const { clock, nodes } = this.#options;
+    const startedNs = clock.now();
+    for (;;) {
+      const waitedNs = clock.now() - startedNs;
+      const pauseNs = Math.max(RESTART_PROBE_PAUSE_NS_MIN, Math.floor(waitedNs / 4));
+      const isLast = pauseNs >= Math.min(PROBE_INTERVAL_NS, withinNs - waitedNs);
+      const limitNs = isLast ? withinNs - waitedNs : pauseNs;
+      const isSettled = await this.waitUntil(() => this.isSettled(), limitNs, signal);
+      if (isSettled || isLast || signal.aborted) return;
+      await this.probeNodes(
+        nodes.filter((node) => this.status(node) === undefined && !this.isLost(node)),
+      );
+    }
   }
 
   /** When the current value of `members` was requested. It may predate any later change. */

@@ -4,16 +4,18 @@ import { readFileSync } from 'node:fs';
 import {
   ALLOW,
   ANY_BIT,
+  buildFilter,
   type Code,
   ifAnyBit,
   ifEqual,
-  installProgram,
+  installFilter,
   keepBits,
   loadArgument,
   returnErrno,
   STOP_FOR_TRACER,
 } from '../native/bpf.ts';
 import { call, tryCall } from '../native/calls.ts';
+import type { SeccompFilter } from '../native/launch-command.ts';
 import { ClockPage } from './clock-page.ts';
 import { Memory, ptrace } from './ptrace.ts';
 
@@ -75,7 +77,7 @@ export const DEADLINE_CALLS: ReadonlyMap<number, DeadlineCall> = new Map<number,
 const [PRCTL, PR_SET_DUMPABLE, PR_SET_PTRACER] = [157, 4, 0x5961_6d61];
 const ATTACH_POLL_MS = 2;
 
-function installFilter(): void {
+export function buildClockFilter(): SeccompFilter {
   const { gettimeofday, time, clock_gettime: clockGettime } = READING_CALLS;
   const rules = [
     ifEqual(gettimeofday, stopIfGiven(0), ALLOW),
@@ -90,11 +92,11 @@ function installFilter(): void {
       ALLOW,
     ),
   ];
-  installProgram(rules, ALLOW);
+  return buildFilter(rules, ALLOW);
 }
 
-/** Waits until the tracer has attached to this process, and installs the filter. */
-export function submitToTracer(tracerPid: number): void {
+/** Waits until the tracer has attached to this process. */
+export function waitForTracer(tracerPid: number): void {
   // Yama requires this permission. Other kernels reject the call.
   tryCall('prctl', PR_SET_PTRACER, tracerPid);
   while (/^TracerPid:\s+0$/m.test(readFileSync('/proc/self/status', 'utf8'))) {
@@ -102,7 +104,6 @@ export function submitToTracer(tracerPid: number): void {
     process.kill(tracerPid, 0);
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ATTACH_POLL_MS);
   }
-  installFilter();
 }
 
 /** Exits with 0 if this process may use every call that the tracer and its filter need, or throws. */
@@ -115,6 +116,6 @@ export function probeTracing(): void {
   ptrace('seize', pid, KILL_ON_EXIT);
   new Memory(pid)[Symbol.dispose]();
   new ClockPage().step(0n);
-  installFilter();
+  installFilter(buildClockFilter());
   call('exit_group', 0);
 }

@@ -1,4 +1,5 @@
 import type { NodeId } from '../../contracts/names.ts';
+import type { SeccompFilter } from '../native/launch-command.ts';
 
 /** Sets the offset of the nodes' wall clocks, or without `aheadNs` only examines them. */
 export interface ClockRequest {
@@ -16,5 +17,5 @@ export type TracerRequest =
   /** Under a tracer, the state of a process does not distinguish a pause from a stop in a call. */
   | { readonly type: 'is-paused'; readonly pid: number };
 
-/** The tracer responds to each request in order. */
-export type TracerResponse = ClockResponse | boolean;
+/** The tracer first sends the filter for the nodes, and then responds to each request in order. */
+export type TracerResponse = SeccompFilter | ClockResponse | boolean;

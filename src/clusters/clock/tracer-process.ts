@@ -9,6 +9,7 @@ import type { NodeId } from '../../contracts/names.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import { readStat } from '../local/proc.ts';
 import { ClockPage } from './clock-page.ts';
+import { buildClockFilter } from './filter.ts';
 import { installImage, SCRATCH, SCRATCH_BYTES } from './image.ts';
 import type { TracerRequest, TracerResponse } from './protocol.ts';
 import { CALL_BOUNDARY, ptrace, readEventThread, takeStop, type ThreadStop } from './ptrace.ts';
@@ -150,5 +151,5 @@ function respond(request: TracerRequest): TracerResponse {
 process.on('SIGCHLD', handlePendingStops);
 process.on('message', (request) => process.send?.(respond(request as TracerRequest), () => {}));
 process.on('disconnect', () => process.exit(0));
-if (process.connected) process.send?.(true);
+if (process.connected) process.send?.(buildClockFilter());
 else process.exit(0);

@@ -2,7 +2,9 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { NodeId } from '../../contracts/names.ts';
+import { defined } from '../../lib/assert.ts';
 import { readStat } from '../local/proc.ts';
+import type { SeccompFilter } from '../native/launch-command.ts';
 import type { ClockRequest, ClockResponse, TracerRequest, TracerResponse } from './protocol.ts';
 
 /** The connection from the parent of the nodes to their tracer, which ends with that parent. */
@@ -10,6 +12,7 @@ export class ClockTracer implements AsyncDisposable {
   readonly #child: ChildProcess;
   readonly #ended: Promise<unknown>;
   readonly #waiting: PromiseWithResolvers<TracerResponse>[] = [];
+  #filter: SeccompFilter | undefined;
 
   private constructor(child: ChildProcess) {
     this.#child = child;
@@ -35,7 +38,7 @@ export class ClockTracer implements AsyncDisposable {
           env: { ...process.env, NODE_OPTIONS: undefined },
         }),
       );
-      await tracer.#nextResponse();
+      tracer.#filter = (await tracer.#nextResponse()) as SeccompFilter;
       return tracer;
     } finally {
       closeSync(log);
@@ -44,6 +47,10 @@ export class ClockTracer implements AsyncDisposable {
 
   get pid(): number {
     return this.#child.pid ?? 0;
+  }
+
+  get filter(): SeccompFilter {
+    return defined(this.#filter, 'the tracer has not started');
   }
 
   /** True as soon as a node can have died with the tracer, even before the exit event of the tracer. */

@@ -6,9 +6,11 @@ import type { NodeId } from '../../contracts/names.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import { assert } from '../../lib/assert.ts';
 import { lastLines, logSize } from '../../lib/log-tail.ts';
-import { spawnMarked } from '../../lib/processes/mark.ts';
+import { type LockLimitSetter, spawnMarked } from '../../lib/processes/mark.ts';
+import { readForkCount } from '../../lib/processes/new-pids.ts';
 import type { ClockTracer } from '../clock/tracer.ts';
 import { type SpawnCommand, wrapInLauncher } from '../native/launch-command.ts';
+import { wrapInPerlLauncher } from '../native/perl-launcher.ts';
 import type { StorageWatcher } from '../storage/watcher.ts';
 import {
   type FamilyLeader,
@@ -59,10 +61,13 @@ export class NodeProcesses {
   tracer: ClockTracer | undefined;
   readonly #running = new Map<NodeId, NodeProcess>();
   readonly #emit: (event: NodeProcessEvent) => void;
+  readonly #setLockLimit: LockLimitSetter | undefined;
   #isStopping = false;
 
-  constructor(emit: (event: NodeProcessEvent) => void) {
+  /** @param setLockLimit - see `spawnMarked` */
+  constructor(emit: (event: NodeProcessEvent) => void, setLockLimit?: LockLimitSetter) {
     this.#emit = emit;
+    this.#setLockLimit = setLockLimit;
   }
 
   /**
@@ -86,20 +91,23 @@ export class NodeProcesses {
     const logOffset = logSize(logFile);
     const plain: SpawnCommand = { ...spec, env: { ...process.env, ...spec.env }, extraFds: [] };
     const { command, args, env, extraFds } = this.#wrap(node, plain);
+    const forksBefore = readForkCount();
     let spawned: { readonly child: ChildProcess; readonly mark: string | undefined };
     try {
       // The stdin pipe closes when the supervisor dies, which signals the node to exit.
-      spawned = spawnMarked(() =>
-        spawn(command, args, {
-          // Use a separate process group, because the command may be a wrapper around the node.
-          detached: true,
-          stdio: [
-            ...(pipes?.childEnds ?? (['pipe', takeOutput ? 'pipe' : log, log] as const)),
-            ...extraFds,
-          ],
-          env,
-          ...(spec.cwd === undefined ? {} : { cwd: spec.cwd }),
-        }),
+      spawned = spawnMarked(
+        () =>
+          spawn(command, args, {
+            // Use a separate process group, because the command may be a wrapper around the node.
+            detached: true,
+            stdio: [
+              ...(pipes?.childEnds ?? (['pipe', takeOutput ? 'pipe' : log, log] as const)),
+              ...extraFds,
+            ],
+            env,
+            ...(spec.cwd === undefined ? {} : { cwd: spec.cwd }),
+          }),
+        this.#setLockLimit,
       );
     } catch (error) {
       pipes?.finish();
@@ -121,7 +129,7 @@ export class NodeProcesses {
       exit: exit.promise,
       requested: 'nothing',
       isPaused: false,
-      leader: pid === undefined ? undefined : { ...identifyProcess(pid), mark },
+      leader: pid === undefined ? undefined : { ...identifyProcess(pid), mark, forksBefore },
       detached: [],
     };
     this.#running.set(node, running);
@@ -154,11 +162,12 @@ export class NodeProcesses {
   #wrap(node: NodeId, plain: SpawnCommand): SpawnCommand {
     const { watcher, tracer } = this;
     if (watcher === undefined && tracer === undefined) return plain;
-    const task = { watchedAs: watcher && node, tracerPid: tracer?.pid };
-    return wrapInLauncher(task, {
-      ...plain,
-      extraFds: watcher === undefined ? [] : [watcher.socket],
-    });
+    const task = {
+      watcher: watcher && { node, filter: watcher.greeting.filter },
+      tracer: tracer && { pid: tracer.pid, filter: tracer.filter },
+    };
+    const command = { ...plain, extraFds: watcher === undefined ? [] : [watcher.greeting.socket] };
+    return wrapInPerlLauncher(task, command) ?? wrapInLauncher(task, command);
   }
 
   /** Sends SIGKILL and resolves when the process has exited. Has no effect on a stopped node. */

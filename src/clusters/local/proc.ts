@@ -1,8 +1,10 @@
 import { execFile, spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { hasMark } from '../../lib/processes/mark.ts';
+import { omitOlderPids } from '../../lib/processes/new-pids.ts';
+import { listProcesses } from '../../lib/processes/usage.ts';
 
 /** Identifies a process even if its pid is reused later. */
 export interface ProcessIdentity {
@@ -15,6 +17,8 @@ export interface ProcessIdentity {
 export interface FamilyLeader extends ProcessIdentity {
   /** See `spawnMarked`. Without a mark, a descendant that has lost its parent cannot be found. */
   readonly mark?: string | undefined;
+  /** See `omitOlderPids`. Without it, a search for descendants reads every process of the machine. */
+  readonly forksBefore?: number;
 }
 
 interface ProcessStat {
@@ -88,13 +92,13 @@ interface ListedProcess extends ProcessIdentity, Pick<ProcessStat, 'parent' | 'g
 
 const PS_TIMEOUT_MS = 10_000;
 
-function listAllProcesses(): readonly ListedProcess[] {
+/** @param leader - if given, older processes may be omitted */
+function listAllProcesses(leader?: FamilyLeader): readonly ListedProcess[] {
   if (!existsSync('/proc/self/stat')) return listAllProcessesUsingPs();
-  return readdirSync('/proc').flatMap((name) => {
-    const stat = /^\d+$/.test(name) ? readStat(Number(name)) : undefined;
-    return stat === undefined
-      ? []
-      : { ...stat, pid: Number(name), hasExited: hasProcessExited(stat) };
+  const pids = listProcesses();
+  return (leader === undefined ? pids : omitOlderPids(pids, leader)).flatMap((pid) => {
+    const stat = readStat(pid);
+    return stat === undefined ? [] : { ...stat, pid, hasExited: hasProcessExited(stat) };
   });
 }
 
@@ -119,12 +123,9 @@ export function isGroupRunning(group: number): boolean {
 }
 
 /** Lists the descendants of a node that have left its process group, parents first. */
-function listDetachedChildren({
-  pid: leader,
-  startTicks = '0',
-  mark,
-}: FamilyLeader): ProcessIdentity[] {
-  const all = listAllProcesses();
+function listDetachedChildren(first: FamilyLeader): ProcessIdentity[] {
+  const { pid: leader, startTicks = '0', mark } = first;
+  const all = listAllProcesses(first);
   const children = Map.groupBy(all, ({ parent }) => parent);
   const family = new Set(all.filter(({ group }) => group === leader));
   const addChildren = (): void => {

@@ -68,7 +68,7 @@ export class SupervisorClient implements AsyncDisposable {
     this.#onNodeEvent = options.onNodeEvent;
     const program = fileURLToPath(new URL('./supervisor.ts', import.meta.url));
     this.#child = spawnHelper({
-      args: [program, ...options.removeOnExit],
+      args: ['--disable-warning=ExperimentalWarning', program, ...options.removeOnExit],
       logFile: options.logFile,
       env: options.env,
     });

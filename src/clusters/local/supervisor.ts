@@ -18,12 +18,19 @@ import type {
 /** The time to wait for killed nodes before exiting anyway. */
 const NODE_EXIT_TIMEOUT_MS = 25_000;
 
+/** Undefined without `node:ffi`, and where Gong does not know the numbers of the system calls. */
+const native =
+  process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch)
+    ? await import('../native/calls.ts').catch(() => undefined)
+    : undefined;
 const links = new LinkProxyManager();
 // After a failure of its own, the supervisor must not report its kills as crashes of the nodes.
-const nodes = new NodeProcesses((event) =>
-  sendToHarness(
-    isEnding && event.type === 'exited' ? { ...event, code: null, signal: null } : event,
-  ),
+const nodes = new NodeProcesses(
+  (event) =>
+    sendToHarness(
+      isEnding && event.type === 'exited' ? { ...event, code: null, signal: null } : event,
+    ),
+  native?.setLockLimit,
 );
 /** Passed on the command line, so that cleanup works even before the first message. */
 const removeOnExit: readonly string[] = process.argv.slice(2);

@@ -1,5 +1,6 @@
 /** Builds and installs seccomp filters. See seccomp(2). */
 import { call, IS_ARM, struct } from './calls.ts';
+import type { SeccompFilter } from './launch-command.ts';
 
 /** A BPF instruction is two words: the operation with its jump distances, and the operand. */
 export type Code = readonly number[];
@@ -27,14 +28,21 @@ export const STOP_FOR_TRACER: Code = [0x06, 0x7ff0_0000];
 export const returnErrno = (errno: number): Code => [0x06, 0x0005_0000 | errno];
 
 /**
- * Filters the calling thread and all its future children, and returns the result of `seccomp`.
- *
  * @param rules - each tests the number of the call, and ends with an action
  * @param foreign - the action for the calls of another architecture
  */
-export function installProgram(rules: readonly Code[], foreign: Code, flags: number = 0): number {
+export function buildFilter(
+  rules: readonly Code[],
+  foreign: Code,
+  flags: number = 0,
+): SeccompFilter {
   const native = ifEqual(AUDIT_ARCH, load(0), ...rules, ALLOW);
-  const program = Uint32Array.from([load(4), native, foreign].flat());
+  return { words: [load(4), native, foreign].flat(), flags };
+}
+
+/** Filters the calling thread and all its future children, and returns the result of `seccomp`. */
+export function installFilter({ words, flags }: SeccompFilter): number {
+  const program = Uint32Array.from(words);
   const [NO_NEW_PRIVS, SET_FILTER] = [38, 1];
   call('prctl', NO_NEW_PRIVS, 1);
   return call('seccomp', SET_FILTER, flags, struct(program.length / 2, program));

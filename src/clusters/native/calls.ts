@@ -15,6 +15,7 @@ const OWN_CALLS = {
   tkill: [200, 130],
   process_vm_readv: [310, 270],
   seccomp: [317, 277],
+  prlimit64: [302, 261],
   exit_group: [231, 94],
   pidfd_open: [434, 434],
   pidfd_getfd: [438, 438],
@@ -80,4 +81,12 @@ export function call(name: keyof typeof OWN_CALLS, ...args: readonly Word[]): nu
 
 export function restoreDefaultHandler(signal: number): void {
   libc.signal(signal, 0n);
+}
+
+/** Sets this process's soft limit on file locks, and returns false if that fails. See `spawnMarked`. */
+export function setLockLimit(limit: string): boolean {
+  const [RLIMIT_LOCKS, limits] = [10, new BigInt64Array(2)];
+  if (tryCall('prlimit64', 0, RLIMIT_LOCKS, 0, limits) < 0) return false;
+  limits[0] = limit === 'unlimited' ? -1n : BigInt(limit);
+  return tryCall('prlimit64', 0, RLIMIT_LOCKS, limits) === 0;
 }

@@ -3,15 +3,16 @@ import { closeSync, constants, readFileSync, writeSync } from 'node:fs';
 import {
   ALLOW,
   ANY_BIT,
+  buildFilter,
   ifAnyBit,
   ifEqual,
-  installProgram,
+  installFilter,
   loadArgument,
   NOTIFY_LISTENER,
   returnErrno,
 } from '../native/bpf.ts';
 import { call, numberOf, struct, toInt32, toWord, tryCall, type Word } from '../native/calls.ts';
-import { EXIT_WITHOUT_SHORT_WRITES } from '../native/launch-command.ts';
+import { EXIT_WITHOUT_SHORT_WRITES, type SeccompFilter } from '../native/launch-command.ts';
 
 const FILE_CALLS = {
   write: [1, 64],
@@ -108,8 +109,8 @@ const NOTIFY = {
   setFlags: 0x4008_2104,
 };
 
-/** Filters the calling thread and all its future children, and returns the listener. */
-export function installFilter(): number {
+/** The installation of this filter returns its listener. */
+export function buildStorageFilter(): SeccompFilter {
   const failWithEnosys = returnErrno(38);
   const reported = Array.from(FILE_CALL_NAMES, ([number, name]) => {
     const only = CONDITIONS[name];
@@ -121,11 +122,7 @@ export function installFilter(): number {
     ifEqual(numberOf(numbers) ?? -1, failWithEnosys),
   );
   const [NEW_LISTENER, WAIT_KILLABLE_RECV] = [8, 32];
-  return installProgram(
-    [...reported, ...refused],
-    failWithEnosys,
-    NEW_LISTENER | WAIT_KILLABLE_RECV,
-  );
+  return buildFilter([...reported, ...refused], failWithEnosys, NEW_LISTENER | WAIT_KILLABLE_RECV);
 }
 
 export function createSocketPair(): readonly [number, number] {
@@ -294,7 +291,7 @@ export function writeXattr(file: string, key: string, value: Buffer | undefined)
 export function probeNativeCalls(): void {
   readMemory(process.pid, toWord(response), 1);
   const status = canWriteAsThread() ? 0 : EXIT_WITHOUT_SHORT_WRITES;
-  installFilter();
+  installFilter(buildStorageFilter());
   // An orderly exit would wait forever in its first write.
   call('exit_group', status);
 }

@@ -9,6 +9,7 @@ import type {
   StoragePoint,
   StorageUsage,
 } from '../../contracts/storage.ts';
+import type { SeccompFilter } from '../native/launch-command.ts';
 import type { DurableChange } from './durable-files.ts';
 
 /** The condition under which the watcher stops a node at a site, or fails its call. */
@@ -104,8 +105,14 @@ export interface WatcherResponse {
   readonly usage?: WatcherUsage;
 }
 
-/** The first message of the watcher's thread names the socket to which launchers send listeners. */
+/** The first message of the watcher's thread, with what the launcher of a node needs. */
+export interface WatcherGreeting {
+  /** The descriptor over which the launcher sends the listener of its filter. */
+  readonly socket: number;
+  readonly filter: SeccompFilter;
+}
+
 export type WatcherMessage =
-  | { readonly socket: number }
+  | WatcherGreeting
   | { readonly response: WatcherResponse }
   | { readonly error: string };

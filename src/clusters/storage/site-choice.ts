@@ -19,6 +19,8 @@ const COMMON_COUNT_MIN = 6;
 const FREQUENT_FIRST_PERIOD = { crash: 4, error: 2 };
 /** This many errors hit the most frequent write first. A compaction often removes a torn write before a recovery reads it. */
 const FIRST_FREQUENT_ERRORS = { shortWrite: 3, other: 1 };
+/** After this many faults of a run, only one in each period waits to test a rare site again. */
+const RARE_RETESTS = { faults: 16, period: 4 };
 const WAIT_MS = { commit: 5_000, rare: 1_500, frequent: 300, any: 3_000, named: 10_000 };
 export const RECOVERY_WAIT_MS = 5_000;
 /** Stands for the sites that have not occurred yet. */
@@ -30,6 +32,8 @@ export interface TrapStage {
   readonly waitMs: number;
   /** The sites for which no later stage waits if this one times out. */
   readonly awaited?: readonly string[];
+  /** Set if the stage waits for any untested point, or for these points, whose test is oldest. */
+  readonly anyOf?: 'untested' | readonly string[];
 }
 
 const listPoints = (sites: readonly SiteUsage[]): readonly string[] =>
@@ -60,6 +64,10 @@ export class SiteChooser {
   readonly #tested = new Set<string>();
   /** The untested sites for which a fault has waited in vain. */
   readonly #missed = new Set<string>();
+  /** The tested points that have not occurred again in time, such as those of a repair. */
+  readonly #dormant = new Set<string>();
+  /** The first fault that waits for any untested point again. Each timeout doubles its number. */
+  #untestedTurn = 0;
   #faults = 0;
   #hasHit = false;
   #hasEarlierRuns = false;
@@ -91,7 +99,6 @@ export class SiteChooser {
       return [{ trap: { error, only: point, moments, skipped: [] }, waitMs: WAIT_MS.named }];
     const fallback = { trap: { error, moments, skipped: [] }, waitMs: WAIT_MS.any };
     const tested = [...this.#tested];
-    const recent = tested.slice(Math.floor(tested.length / 2));
     if (isInRecovery) {
       const known = listPoints(sites.filter(({ isOrdinary }) => !isOrdinary));
       const isCovered = known.length > 0 && known.every((one) => this.#tested.has(one));
@@ -145,6 +152,7 @@ export class SiteChooser {
     const partlyTested = rare.filter(
       ({ site }) => !moments.every((moment) => isTested(formatPoint({ site, moment }))),
     );
+    const retest = this.#chooseRetest(turn, frequent);
     return [
       ...provoked,
       ...(error === undefined ? waitFor(afterCommit, commits, commitMs) : []),
@@ -154,8 +162,10 @@ export class SiteChooser {
       ...waitFor(skipping(frequent, ofTestedSites), untestedRare, WAIT_MS.rare, true),
       ...(atNewFrequentSite ? [atOnce(skipping(ofTestedSites))] : []),
       ...waitFor(skipping(tested), partlyTested, WAIT_MS.rare),
-      atOnce(skipping(tested)),
-      { trap: skipping(recent), waitMs: WAIT_MS.rare },
+      ...(turn < this.#untestedTurn
+        ? []
+        : [{ ...atOnce(skipping(tested)), anyOf: 'untested' } as const]),
+      { trap: skipping(retest.skipped), waitMs: WAIT_MS.rare, anyOf: retest.oldest },
       fallback,
     ];
   }
@@ -171,10 +181,29 @@ export class SiteChooser {
     this.#hasHit = true;
     this.#tested.delete(formatPoint(hit));
     this.#tested.add(formatPoint(hit));
+    this.#dormant.delete(formatPoint(hit));
   }
 
-  recordTimeout({ awaited = [] }: TrapStage): void {
+  recordTimeout({ awaited = [], anyOf = [] }: TrapStage): void {
+    if (anyOf === 'untested') this.#untestedTurn = 2 * (this.#faults - 1);
+    else for (const point of anyOf) this.#dormant.add(point);
     for (const site of awaited) this.#missed.add(site);
+  }
+
+  /** Returns the tested points that are due again, and those that are not. */
+  #chooseRetest(
+    turn: number,
+    frequent: readonly string[],
+  ): Record<'oldest' | 'skipped', readonly string[]> {
+    const recurring = [...this.#tested.difference(this.#dormant)];
+    const rare = recurring.filter((one) => !frequent.includes(one));
+    const isRareTurn = turn % RARE_RETESTS.period === 0 && rare.length > 0;
+    const due =
+      turn < RARE_RETESTS.faults
+        ? recurring
+        : recurring.filter((one) => rare.includes(one) === isRareTurn);
+    const oldest = due.slice(0, Math.max(1, Math.floor(due.length / 2)));
+    return { oldest, skipped: recurring.filter((one) => !oldest.includes(one)) };
   }
 
   #addTested(points: readonly string[] = []): void {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
+import { formatPoint } from '../../contracts/storage.ts';
 import { defined } from '../../lib/assert.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { SiteChooser } from './site-choice.ts';
@@ -153,4 +154,36 @@ test('errors hit every frequent write before they wait for a rare site', () => {
     return only?.site;
   });
   expect(chosen).toEqual([...names, undefined]);
+});
+
+test('200 crashes in a row rarely wait for a rare site, and soon stop waiting for one that never recurs', () => {
+  const chooser = new SiteChooser();
+  const occurring = STORE_SITES.filter(({ isOrdinary }) => isOrdinary);
+  const repairs = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].map((file) => `after remove ${file}`);
+  const hits: string[] = [];
+  const random = makeRandom(1);
+  let timeouts = 0;
+  for (let i = 0; i < 200; i++) {
+    const request = { ...CRASH, tested: repairs };
+    for (const stage of chooser.listStages(request, STORE_SITES)) {
+      const { moments, skipped, operations } = stage.trap;
+      const hit = random
+        .shuffle(occurring)
+        .toSorted((a, b) => b.count - a.count)
+        .filter(({ site }) => operations?.some((one) => site.startsWith(one)) !== false)
+        .flatMap(({ site }) => moments.map((moment) => ({ site, moment, operation: site })))
+        .find((one) => !skipped.includes(formatPoint(one)));
+      if (hit !== undefined) {
+        chooser.recordHit(hit);
+        hits.push(formatPoint(hit));
+        break;
+      }
+      chooser.recordTimeout(stage);
+      timeouts++;
+    }
+  }
+  expect(timeouts).toBeLessThan(15);
+  expect(hits.filter((one) => one.endsWith('snap')).length).toBeLessThan(70);
+  // The last faults still test every point.
+  expect(new Set(hits.slice(-100)).size).toBe(2 * occurring.length);
 });

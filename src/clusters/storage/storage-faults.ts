@@ -35,7 +35,8 @@ import type {
 import { listFrequentSites, RECOVERY_WAIT_MS, SiteChooser } from './site-choice.ts';
 import { listDurableFiles, WatchedDataLocator } from './watched-data.ts';
 
-const POLL_INTERVAL_MS = 10;
+/** The pause between two polls doubles up to this time, because most waits are short. */
+const POLL_INTERVAL_MS_MAX = 10;
 /** A node that waits in a file operation gets this long to send an acknowledgement too early. */
 const HOLD_MS = 20;
 /** After the first victim has reached a site, the others get this long to reach it too. */
@@ -324,9 +325,11 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
     limitMs: number,
     signal?: AbortSignal,
   ): Promise<NodeStates> {
-    for (const endMs = performance.now() + limitMs; ; await sleep(POLL_INTERVAL_MS)) {
+    const endMs = performance.now() + limitMs;
+    for (let pauseMs = 1; ; pauseMs = Math.min(2 * pauseMs, POLL_INTERVAL_MS_MAX)) {
       const states = await this.#send(nodes, { type: 'read' });
       if (holds(states) || signal?.aborted === true || performance.now() >= endMs) return states;
+      await sleep(pauseMs);
     }
   }
 

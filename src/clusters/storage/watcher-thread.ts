@@ -11,7 +11,14 @@ import { type NodeId, nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import { errorMessage } from '../../lib/text.ts';
-import { createSocketPair, poll, preferSameCore, receiveCall, receiveDescriptor } from './linux.ts';
+import {
+  buildStorageFilter,
+  createSocketPair,
+  poll,
+  preferSameCore,
+  receiveCall,
+  receiveDescriptor,
+} from './linux.ts';
 import { locateMemoryDisk } from './memory-disk.ts';
 import type { NodePlace } from './name-journal.ts';
 import type {
@@ -103,7 +110,7 @@ function serveListener(listener: number, node: WatchedNode, state: string | unde
 }
 
 if (firstStart !== undefined) getNode(firstStart.node).trap = new SharedTrap(firstStart.trap);
-send({ socket });
+send({ socket, filter: buildStorageFilter() });
 try {
   for (let isOpen = true; isOpen;) {
     for (const node of nodes.values()) node.writeBackOldChanges();

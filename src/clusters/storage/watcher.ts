@@ -9,6 +9,7 @@ import {
 import type { NodeId } from '../../contracts/names.ts';
 import type {
   ExitDoubt,
+  WatcherGreeting,
   WatcherMessage,
   WatcherRequest,
   WatcherResponse,
@@ -20,8 +21,8 @@ import type {
  * because Linux may let only an ancestor read the memory of a process.
  */
 export class StorageWatcher implements AsyncDisposable {
+  readonly greeting: WatcherGreeting;
   readonly #thread: Worker;
-  readonly #socket: number;
   readonly #ended: Promise<unknown>;
   readonly #waiting: PromiseWithResolvers<WatcherResponse>[] = [];
   readonly #doubts: MessagePort;
@@ -30,13 +31,13 @@ export class StorageWatcher implements AsyncDisposable {
 
   private constructor(
     thread: Worker,
-    socket: number,
+    greeting: WatcherGreeting,
     doubts: MessagePort,
     onFailure: (error: Error) => void,
   ) {
     this.#doubts = doubts.on('message', (doubt: ExitDoubt) => this.#recordDoubt(doubt));
     this.#thread = thread;
-    this.#socket = socket;
+    this.greeting = greeting;
     this.#ended = new Promise((resolve) => thread.once('exit', resolve));
     thread.on('message', (message: WatcherMessage) => {
       const waiting = this.#waiting.shift();
@@ -62,13 +63,8 @@ export class StorageWatcher implements AsyncDisposable {
       execArgv: ['--no-warnings'],
       trackUnmanagedFds: false,
     });
-    const [{ socket }] = (await once(thread, 'message')) as [{ readonly socket: number }];
-    return new StorageWatcher(thread, socket, port1, onFailure);
-  }
-
-  /** The descriptor over which the launcher of a node sends the listener of its filter. */
-  get socket(): number {
-    return this.#socket;
+    const [greeting] = (await once(thread, 'message')) as [WatcherGreeting];
+    return new StorageWatcher(thread, greeting, port1, onFailure);
   }
 
   /** Returns whether the node, which has just exited, may have got an EINTR from the filter. */
@@ -93,7 +89,7 @@ export class StorageWatcher implements AsyncDisposable {
     if (this.#failure === undefined) this.#wakeThread();
     this.#failure = new Error('the cluster has been stopped');
     await this.#ended;
-    closeSync(this.#socket);
+    closeSync(this.greeting.socket);
   }
 
   #recordDoubt({ node, mayHaveCausedExit }: ExitDoubt): void {
@@ -102,6 +98,6 @@ export class StorageWatcher implements AsyncDisposable {
   }
 
   #wakeThread(): void {
-    writeSync(this.#socket, '.');
+    writeSync(this.greeting.socket, '.');
   }
 }

@@ -55,7 +55,7 @@ export interface NemesisRunnerOptions extends InjectionDependencies {
   readonly nemeses: ReadonlyMap<string, Nemesis>;
   readonly plan: readonly PlannedFault[];
   readonly log: (event: ClusterEvent) => void;
-  /** No generated fault starts after this time. Scheduled faults are exempt. */
+  /** No generated or optional fault starts after this time. */
   readonly latestNs: number;
   /** If present, the faults that reach the end of the load last until the last update. */
   readonly ending?: LoadEnding | undefined;
@@ -326,9 +326,14 @@ export class NemesisRunner {
     if (atNs <= latestNs) {
       await clock.sleep(Math.max(0, atNs - clock.now()), signal);
       if (isLast) await this.#options.ending?.prepareFault();
+      // A short fault may have fallen between two periodic probes.
+      const isUnseen = (node: NodeId): boolean =>
+        observer.status(node) !== undefined &&
+        !observer.hasRespondedSince(node, this.#endedNs.stopping);
+      await observer.probeNodes(this.#options.cluster.nodes.filter(isUnseen));
       // Wait for recovery from the last fault, whose effects could pass as evidence for this one.
       const leftNs = Math.min(CLUSTER_SETTLE_TIMEOUT_NS, latestNs - clock.now());
-      await observer.waitUntil(() => observer.isSettled(), leftNs, signal);
+      await observer.waitUntilSettled(leftNs, signal);
     }
     if (signal.aborted || atNs > latestNs) return this.#recordSkippedFault(step);
     await this.#chooseVictimsAndExecute(step, signal);
@@ -364,8 +369,8 @@ export class NemesisRunner {
       // The faults after an extended one keep their distance to it.
       const delayNs = Math.max(round.delayNs, this.#laneDelaysNs.get(planned.lane) ?? 0);
       const leadNs = beganNs + planned.atNs + delayNs - clock.now();
-      if (planned.isOptional === true && -leadNs > OPTIONAL_FAULT_DELAY_NS_MAX)
-        return this.#recordSkippedFault(step);
+      const isLate = -leadNs > OPTIONAL_FAULT_DELAY_NS_MAX || clock.now() > this.#options.latestNs;
+      if (planned.isOptional === true && isLate) return this.#recordSkippedFault(step);
       await clock.sleep(Math.max(0, leadNs), signal);
       const waitNs = Math.min(waitLimitNs(step), this.#options.latestNs - clock.now());
       const hasGoal =
@@ -375,7 +380,7 @@ export class NemesisRunner {
       // The majority cannot reach a goal while the victim of the previous fault is still rejoining.
       if (hasGoal && this.#laneDelaysNs.has(planned.lane)) {
         await observer.probeAllNodes();
-        await observer.waitUntil(() => observer.isSettled(), waitLimitNs(step), signal);
+        await observer.waitUntilSettled(waitLimitNs(step), signal);
       }
       const candidate = planned.on && (await this.triggers.waitFor(planned.on, waitNs, signal));
       if (planned.afterNs !== undefined) await clock.sleep(planned.afterNs, signal);
@@ -402,7 +407,7 @@ export class NemesisRunner {
     if (earlier.length === 0) return { atNs, delayNs: 0 };
     await this.#restoration;
     await observer.probeAllNodes();
-    await observer.waitUntil(() => observer.isSettled(), CLUSTER_SETTLE_TIMEOUT_NS, signal);
+    await observer.waitUntilSettled(CLUSTER_SETTLE_TIMEOUT_NS, signal);
     // The next election could end a stall before it is reported.
     await beforeRound?.(signal);
     const plannedEndNs = Math.max(...earlier.map((one) => one.atNs + one.durationNs));

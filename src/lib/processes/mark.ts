@@ -22,7 +22,10 @@ function readSoftLimit(pid: number): string | undefined {
   }
 }
 
-function setOwnSoftLimit(limit: string): boolean {
+/** Sets this process's soft limit, a number or `unlimited`, and returns whether that has worked. */
+export type LockLimitSetter = (limit: string) => boolean;
+
+function runPrlimit(limit: string): boolean {
   const args = [`--pid=${process.pid}`, `--locks=${limit}:`];
   return spawnSync('prlimit', args, { stdio: 'ignore' }).status === 0;
 }
@@ -40,8 +43,13 @@ export function readChildMark(pid: number): string | undefined {
 /**
  * Gives a new mark to the process that `spawn` starts synchronously. The mark is undefined without
  * `/proc` or `prlimit`, and if the hard limit is too low.
+ *
+ * @param setOwnSoftLimit - a faster replacement for `prlimit`
  */
-export function spawnMarked<T>(spawn: () => T): { child: T; mark: string | undefined } {
+export function spawnMarked<T>(
+  spawn: () => T,
+  setOwnSoftLimit: LockLimitSetter = runPrlimit,
+): { child: T; mark: string | undefined } {
   const [own, mark] = [readSoftLimit(process.pid), String(randomInt(MARK_MIN, MARK_MAX))];
   if (own === undefined || !setOwnSoftLimit(mark)) return { child: spawn(), mark: undefined };
   try {

@@ -20,7 +20,7 @@ const [ownWait = '', command = '', ...args] = process.argv.slice(2);
 setTimeout(() => must(false, `${command} still waits`), TIMEOUT_MS).unref();
 await using tracer = await ClockTracer.start('tracer.log');
 const launcher = wrapInLauncher(
-  { tracerPid: tracer.pid },
+  { tracer: { pid: tracer.pid, filter: tracer.filter } },
   { command, args, env: process.env, extraFds: [] },
 );
 const child = spawn(launcher.command, launcher.args, {
