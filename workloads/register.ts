@@ -1,5 +1,6 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { OperationSource, PairRole, Workload } from '../src/contracts/workload.ts';
+import { addAbsentKeyTests } from './absent-keys.ts';
 import { mixByWeight, mixReadsAndChanges } from './generator/mix.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
@@ -26,11 +27,12 @@ const CAS_ON_LATEST_PROBABILITY = 0.8;
 /** Independent registers with read, write and compare-and-set. */
 export const register: Workload = {
   name: 'register',
-  about: 'reads, writes and compare-and-set of single values',
+  about: 'reads, writes and compare-and-set of single values, also on absent keys',
   finds: 'stale reads, lost writes, a compare-and-set that applies twice or despite a mismatch',
   model: 'cas-register',
   functions: ['read', 'write', 'cas'],
-  mutations: ['write', 'cas'],
+  mutations: ['write', 'cas', 'delete'],
+  testsAbsentKeys: true,
   settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING, LARGE_SHARE_SETTING],
   effects: registerEffects,
   finalReadsFor: finalRead,
@@ -39,7 +41,8 @@ export const register: Workload = {
     const readShare = settingValue(options, READ_SHARE_SETTING);
     const source = (key: string): OperationSource =>
       createRegisterSource(key, readShare, new ValueGenerator(options, random), random);
-    return makeIndependentKeyGenerator(options, random, { source, finalReadsFor: finalRead });
+    const keyed = { source, finalReadsFor: finalRead };
+    return addAbsentKeyTests(makeIndependentKeyGenerator(options, random, keyed), options);
   },
 };
 
@@ -90,6 +93,7 @@ export const rwRegister: Workload = {
   model: 'register',
   functions: ['read', 'write'],
   mutations: ['write'],
+  testsAbsentKeys: false,
   generator(options, random) {
     const readShare = settingValue(options, READ_SHARE_SETTING);
     const source = (key: string): OperationSource => {

@@ -66,7 +66,9 @@ export function inferModel(
   const known = [...MODELS.values()].filter(
     (model) => wanted.every((f) => model.functions.includes(f)) && isPossible(model),
   );
-  let able = known;
+  // Without reads and writes, deletes suggest a key-value store rather than a register.
+  const prefersKv = wanted.includes('delete') && known.includes(kv);
+  let able = prefersKv ? known.filter((model) => model !== casRegister) : known;
   let hasTokens = false;
   for (const operation of operations) {
     const rest = able.filter((model) => model.malformed(operation) === undefined);

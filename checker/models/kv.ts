@@ -5,6 +5,8 @@ import { REJECTED, type Model, type Overwrite } from './model.ts';
 import {
   CAS_EXAMPLES,
   casEffect,
+  DELETE_EXAMPLES,
+  deleteEffect,
   parseCasArguments,
   describeOperation,
   explainRejectedEffect,
@@ -18,7 +20,7 @@ import {
   applyRegisterEffect,
   buildModelValidation,
 } from './register.ts';
-import { unappliedOpExample, exampleOperation } from './example-operation.ts';
+import { exampleOperation } from './example-operation.ts';
 import { lowerBound } from '../lower-bound.ts';
 
 /**
@@ -41,8 +43,7 @@ export const kv: Model = {
   words: [
     exampleOperation('get', null, 3, 'returns null if the key is absent'),
     exampleOperation('put', 3, 3, 'the value must not be null'),
-    exampleOperation('delete', null, null, ''),
-    unappliedOpExample('delete', null, 'the key was absent'),
+    ...DELETE_EXAMPLES,
     ...CAS_EXAMPLES,
     exampleOperation(
       'append',
@@ -87,7 +88,7 @@ function operationEffect(operation: Operation): Overwrite | undefined {
     case 'put':
       return { produces: operation.input };
     case 'delete':
-      return isFailedCondition(operation) ? { requires: null } : { produces: null };
+      return deleteEffect(operation);
     case 'cas':
       return casEffect(operation);
     default:

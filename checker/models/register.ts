@@ -9,6 +9,11 @@ export const CAS_EXAMPLES: NonNullable<Model['words']> = [
   unappliedOpExample('cas', [3, 4], 'the comparison failed: the value was not 3'),
 ];
 
+export const DELETE_EXAMPLES: NonNullable<Model['words']> = [
+  exampleOperation('delete', null, null, ''),
+  unappliedOpExample('delete', null, 'the key was absent'),
+];
+
 /** A register with `read` and `write`. It starts absent (`null`), and `null` is never written. */
 export const register: Model = registerModel(
   'register',
@@ -17,8 +22,8 @@ export const register: Model = registerModel(
 );
 
 /**
- * A register with `read`, `write` and `cas [from, to]`; a `from` of `null` means absent. A CAS that
- * observed a value other than `from` is `ok` with `applied: false`.
+ * A register with `read`, `write`, `delete` and `cas [from, to]`; a `from` of `null` means absent. A
+ * CAS that observed a value other than `from` is `ok` with `applied: false`.
  */
 export const casRegister: Model = registerModel(
   'cas-register',
@@ -28,13 +33,14 @@ export const casRegister: Model = registerModel(
 
 function registerModel(name: string, about: string, hasCas: boolean): Model {
   const validators = { read: () => undefined, write: validateWrite };
+  const further = hasCas ? { cas: validateCas, delete: () => undefined } : {};
   return {
-    ...buildModelValidation(name, hasCas ? { ...validators, cas: validateCas } : validators),
+    ...buildModelValidation(name, { ...validators, ...further }),
     about,
     words: [
       exampleOperation('read', null, 3, 'returns null if the register was never written'),
       exampleOperation('write', 3, 3, 'the value must not be null'),
-      ...(hasCas ? CAS_EXAMPLES : []),
+      ...(hasCas ? [...CAS_EXAMPLES, ...DELETE_EXAMPLES] : []),
     ],
     initial: null,
     begins: registerInitialStates(operationEffect),
@@ -53,7 +59,12 @@ function registerModel(name: string, about: string, hasCas: boolean): Model {
 function operationEffect(operation: Operation): Overwrite {
   if (operation.f === 'read') return { requires: operation.output };
   if (operation.f === 'write') return { produces: operation.input };
-  return casEffect(operation);
+  return operation.f === 'delete' ? deleteEffect(operation) : casEffect(operation);
+}
+
+/** A `delete` with `applied: false` observed that the key was absent. */
+export function deleteEffect(operation: Operation): Overwrite {
+  return isFailedCondition(operation) ? { requires: null } : { produces: null };
 }
 
 /** Whether the operation completed and observed that its condition did not hold. */

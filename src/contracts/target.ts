@@ -178,7 +178,7 @@ export interface ConnectOptions {
   readonly resource?: string;
   /** For a custom model: the functions whose result the client must return. */
   readonly resultFunctions?: readonly string[];
-  /** True if the client only tests for support of large values. Its errors must not end the run. */
+  /** True if the client only tests whether the target supports a request, such as a large value. Its errors must not end the run. */
   readonly isProbe?: boolean;
 }
 
@@ -593,6 +593,11 @@ export interface Target extends TargetTraits {
    * The operation functions that its clients implement. A workload that needs others is rejected.
    */
   readonly functions: readonly string[];
+  /**
+   * The requests on registers in which a built-in client differs from the default: it has `create` and
+   * `expect`, and `delete` if `functions` lists it. See `AbsentKeyRequest`.
+   */
+  readonly registerRequests?: Readonly<Partial<Record<'create' | 'expect' | 'delete', boolean>>>;
   /** The types of Kubernetes object that its clients support. A workload that needs another is rejected. */
   readonly resources?: readonly string[];
   /** Whether a node may report an outdated term, so that the protocol checks must not run. */
@@ -945,7 +950,7 @@ export interface ClientDefinition {
    *   counts as `info`, unless it is a `NeverSentError`. The client is then closed and replaced.
    *
    * @param invocation - `f` is one of the target's `functions`; `key` names the register; `value`
-   *   is the value to write, or `[from, to]` for `cas`
+   *   is the value to write, or `[from, to]` for `cas`. A `from` of null expects an absent key
    * @param deadlineNs - the time limit in nanoseconds from now. Half a second later, Gong abandons
    *   the client and records `info`
    */

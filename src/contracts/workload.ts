@@ -3,6 +3,18 @@ import type { Json } from '../../checker/index.ts';
 import type { Completion, Invocation } from './client.ts';
 import type { NodeId } from './names.ts';
 
+/**
+ * A request that tests conditions on absent keys: a `cas` from null on a new key (`create`) or on a
+ * deleted one (`recreate`), a `cas` that expects a value of an absent key (`expect`), or a `delete`.
+ */
+export type AbsentKeyRequest = 'create' | 'expect' | 'delete' | 'recreate';
+
+/** A request that a run has not tested, although its target has the function. */
+export interface OmittedRequest {
+  readonly request: AbsentKeyRequest;
+  readonly why: string;
+}
+
 export interface WorkloadOptions {
   /** The number of operations on a key before a new key replaces it. */
   readonly keyOps: number;
@@ -12,6 +24,8 @@ export interface WorkloadOptions {
   readonly values: number | undefined;
   /** The values of the workload's own settings, by name. Omitted settings have their defaults. */
   readonly settings?: Readonly<Record<string, number>>;
+  /** For a workload with `testsAbsentKeys`: the requests that it may send. The list may grow during a run. */
+  readonly absentKeyRequests?: readonly AbsentKeyRequest[];
   /** For a workload with `polling`: the number of nodes that serve reads, and the rate of the writes. */
   readonly polling?: {
     readonly nodes: number;
@@ -216,6 +230,8 @@ export interface Workload {
   readonly needsListedModel?: boolean;
   /** Whether one transaction may write several keys. A hunt prefers such workloads. */
   readonly writesSeveralKeys?: boolean;
+  /** Whether the generator uses `absentKeyRequests`. It may then produce `delete`, which `functions` omits. */
+  readonly testsAbsentKeys?: boolean;
   /** Whether a counter also decreases, so that a sum does not show which updates it includes. */
   readonly hasDecrements?: boolean;
   /** The rate without `--rate`. By default, the clients run in a closed loop. */

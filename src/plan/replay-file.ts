@@ -106,7 +106,8 @@ export function readReplayFile(schedule: string): ReplayFile | undefined {
   const { data, error } = OPTIONS_SCHEMA.safeParse(file.options);
   if (data !== undefined)
     return {
-      options: data,
+      // Earlier releases had no such requests, and later ones always record the option.
+      options: { absentKeys: false, ...data },
       finding:
         file.finding === undefined
           ? undefined
@@ -132,6 +133,11 @@ function requirePlausibleCounts(path: string, reproduction: unknown): void {
         `expected a count of at most ${max}, but found ${count}`,
       );
   }
+}
+
+/** Returns the options as a replay file stores them. */
+export function pinReplayOptions(options: ReplayOptions): ReplayOptions {
+  return { ...options, absentKeys: options.absentKeys ?? true };
 }
 
 /** Adds the options of the replay file that `schedule` names. Returns undefined without one. */

@@ -21,6 +21,7 @@ import {
   chooseWorkload,
   type WorkloadChoice,
 } from '../targets/workload-compatibility.ts';
+import { type AbsentKeyPlan, planAbsentKeys } from './absent-keys.ts';
 import { planAllowance } from './allowance.ts';
 import { documentedAnomalies, requireKnownFaults, selectModel } from './documented-anomalies.ts';
 import { readConvergenceLimits } from './flags/convergence-flags.ts';
@@ -53,6 +54,8 @@ export interface WorkloadPlan extends WorkloadChoice {
   readonly allowance: Allowance;
   /** The workload's share of the clients and of the rate. */
   readonly load: ClientLoadSettings;
+  /** Undefined unless the workload tests conditions on absent keys in this run. */
+  readonly absentKeys: AbsentKeyPlan | undefined;
   readonly limits: Partial<RunTimeouts>;
   readonly thresholds: readonly Threshold[];
   /** Whether a violation of this workload ends the run. */
@@ -210,6 +213,7 @@ function planWorkload(
       ...lag.load,
       ...(load.polling && shards && { polling: { ...load.polling, shards } }),
     },
+    absentKeys: planAbsentKeys(inputs, system, workload, lag.load?.outlivesLag === 'always'),
     limits: extendFinalReads(system.roundTrips, {
       ...rules.limits,
       // A target that admits stale reads gets more time to converge.

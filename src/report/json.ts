@@ -22,6 +22,7 @@ import { listThresholdResults } from './thresholds.ts';
 import { markVacuousVerdictUnknown } from '../results/nothing-proved.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 import { viewVerdict } from './verdicts/index.ts';
+import type { OmittedRequest } from '../contracts/workload.ts';
 import { describeLingeringDamage } from './lingering-damage.ts';
 import type { ExcuseDecision, LossCheck } from '../results/excuses.ts';
 
@@ -103,6 +104,8 @@ export interface RunJson {
   readonly losses?: LossCheck;
   /** If present, why the run tested no durability. */
   readonly untestedDurability?: string;
+  /** If present, each `request` on absent keys that the run did not test, and `why`. */
+  readonly omittedRequests?: readonly OmittedRequest[];
   /** Present only for several workloads: this object for each one. The verdict, the statistics and the other results above are then those of the worst workload. */
   readonly workloads?: readonly RunJson[];
 }
@@ -169,6 +172,9 @@ export type RunIdentifyingFields = Pick<
 
 export function buildRunJson(facts: RunResults, identity: RunIdentifyingFields): RunJson {
   const { verdict, statistics, load, faults, gateFailures, exits, outcome } = facts;
+  const omittedRequests = (facts.workloads ?? [facts]).flatMap(
+    (one) => one.outcome?.omittedRequests ?? [],
+  );
   return {
     schema: JSON_SCHEMA_VERSION,
     exit: outcome?.exit ?? null,
@@ -200,6 +206,7 @@ export function buildRunJson(facts: RunResults, identity: RunIdentifyingFields):
     ...(outcome?.excuses && { excuses: outcome.excuses }),
     ...(outcome?.losses && { losses: outcome.losses }),
     ...(outcome?.untestedDurability && { untestedDurability: outcome.untestedDurability }),
+    ...(omittedRequests.length > 0 && { omittedRequests }),
     ...(facts.workloads && {
       workloads: facts.workloads.map((one) =>
         buildRunJson(one, { ...identity, workload: one.name, directory: one.directory }),

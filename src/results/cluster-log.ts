@@ -1,3 +1,4 @@
+import type { OmittedRequest } from '../contracts/workload.ts';
 import type { ExitCode } from '../lib/exit-codes.ts';
 import { readFileSync } from 'node:fs';
 import type { Json } from '../../checker/index.ts';
@@ -104,6 +105,8 @@ export interface RunOutcome {
   readonly errors: readonly HarnessErrorRecord[];
   /** The skipped checks, and the failures of the live checker. Absent in older runs. */
   readonly notes?: readonly string[];
+  /** The requests on absent keys that the workload could not test. Absent without any. */
+  readonly omittedRequests?: readonly OmittedRequest[];
   /** The gates that passed. Each failed gate has its own event. */
   readonly gatesKept: readonly string[];
   /** The nodes that did not respond to every final read. */

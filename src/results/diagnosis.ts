@@ -21,6 +21,7 @@ export type DiagnosisName =
   | 'event-repeated'
   | 'failed-write-applied'
   | 'value-never-written'
+  | 'condition-ignored'
   | 'two-lock-holders'
   | 'repeated-token'
   | 'foreign-release'

@@ -153,7 +153,9 @@ export class InMemoryStore {
         const [from, to] = value as readonly [Json, Json];
         const found = draft.get(key);
         const flaw = from === null ? 'create-overwrites' : 'cas-of-another-value';
-        if (from !== found && !this.#isDue(flaw)) return { value, applied: false };
+        const isHeld =
+          from === found || this.#isDue(flaw) || (found === null && this.#isDue('absent-matches'));
+        if (!isHeld) return { value, applied: false };
         this.#write(draft, key, to);
         return { value, applied: true };
       }

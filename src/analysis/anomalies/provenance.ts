@@ -1,5 +1,6 @@
 import type { Json, Operation } from '../../../checker/index.ts';
 import { canonicalJson, asArrayOrEmpty } from '../../../checker/internal.ts';
+import { toUnconditionalWrites } from './registers.ts';
 import { isRead, makeIndeterminate } from './relaxation.ts';
 import { PrefixMaximumIndex } from './running-maximum.ts';
 import type { KeyViolationCollector, ClassificationRule, ViolationDetails } from './violation.ts';
@@ -80,6 +81,8 @@ export function makeUnwrittenValueRule(flow: ReadWriteValueExtractor): Classific
     const attempted = indexFirstWrites(attempts, flow);
     const byInvocation = new Map(attempts.map((each) => [each.invoke, each]));
     const isRepeated = makeRepetitionTest(attempts, flow);
+    const isFirstWrite = (write: Operation): boolean =>
+      written.values().every((invoke) => invoke === write.invoke || invoke > write.return);
     return operations.flatMap((operation) => {
       if (operation.outcome !== 'ok') return [operation];
       const isMissing = (value: Json, writers: FirstWriteByValue): boolean =>
@@ -87,6 +90,14 @@ export function makeUnwrittenValueRule(flow: ReadWriteValueExtractor): Classific
       const foreign = flow.observes(operation, attempted).filter((v) => isMissing(v, written));
       if (foreign.length === 0) return [operation];
       const invented = foreign.filter((value) => isMissing(value, attempted));
+      // No write can have taken effect, so the key was absent. Its new value explains later operations.
+      if (invented.length > 0 && operation.f === 'cas' && isFirstWrite(operation)) {
+        const predicate = (): string => 'was applied, although no client had written the key';
+        evidence.addViolation('value-never-written', operation, predicate, {
+          name: 'condition-ignored',
+        });
+        return toUnconditionalWrites([operation], evidence.model);
+      }
       const findLastWrites =
         operation.f === 'cas' ? () => listLastWrites(applied, operation) : undefined;
       if (invented.length < foreign.length) {

@@ -39,6 +39,7 @@ export function toUnconditionalWrites(
   return operations.flatMap((operation) => {
     if (isRead(operation)) return [operation];
     const value = model.overwrite?.(operation)?.produces;
+    if (value === null) return [operation];
     const write = value === undefined ? undefined : model.assign?.(value);
     return write === undefined ? [] : [{ ...operation, ...write }];
   });

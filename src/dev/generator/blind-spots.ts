@@ -32,12 +32,12 @@ const findPauseNs = ({ workload, options }: Setup): number =>
 export const BLIND_SPOTS: readonly BlindSpot[] = [
   {
     bug: 'A compare-and-set that expects an absent key overwrites an existing one.',
-    runs: 'The workloads with `cas`, except `kv` without declared flaws of writes.',
+    runs: 'The workloads with `cas` other than `register`, `sessions` and `kv`, and runs with declared flaws of writes.',
     explanation:
-      'These workloads never expect an absent key that another client has created. In `kv`, a failed delete or a lost write may explain the absence.',
+      'These workloads never expect an absent key that another client has created. A failed delete or a lost write may explain the absence.',
     covers: (setup) =>
-      hasBug(setup, 'create-overwrites') &&
-      (setup.workload.name !== 'kv' || hasFlawedWrites(setup)),
+      hasBug(setup, 'create-overwrites', 'create-race') &&
+      (!['register', 'sessions', 'kv'].includes(setup.workload.name) || hasFlawedWrites(setup)),
   },
   {
     bug: 'Any bug that shows only after a crash, or in reads that may lag.',

@@ -17,6 +17,7 @@ const uses =
 
 const reads = uses('read', 'get', 'watch', 'txn', 'poll');
 const readsOneValue = ({ model }: Workload): boolean => /^(?:.*register|kv|counter)$/.test(model);
+const testsAbsentKeys = (workload: Workload): boolean => workload.testsAbsentKeys === true;
 const keepsState = ({ model }: Workload): boolean => model !== 'echo';
 
 export const STORE_BUGS: readonly StoreBug[] = [
@@ -55,6 +56,8 @@ export const STORE_BUGS: readonly StoreBug[] = [
     isConstant: true,
   },
   { name: 'create-overwrites', concerns: uses('cas'), isConstant: true },
+  { name: 'create-race', concerns: testsAbsentKeys, isConstant: true },
+  { name: 'absent-matches', concerns: testsAbsentKeys, isConstant: true },
   // The transactions of the other workloads change only one key.
   {
     name: 'torn-transactions',

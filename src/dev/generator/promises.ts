@@ -27,6 +27,7 @@ const hasLocks = ({ model }: Workload): boolean => model === 'lease-lock';
 const WRONG_UPDATES: readonly Behaviour[] = [
   'racy-updates',
   'create-overwrites',
+  'create-race',
   'lost-writes',
   'failed-writes',
   'repeated-writes',
@@ -39,11 +40,23 @@ const WRONG_ORDERS: readonly Behaviour[] = [...WRONG_UPDATES, 'stale-reads', 'sn
 const MEANING_OF_KINDS: Readonly<Record<AnomalyKind, Meaning>> = {
   'value-never-written': {
     freedoms: [],
-    tolerated: [...WRONG_UPDATES, 'invented-values', 'empty-values', 'mistyped-values'],
+    tolerated: [
+      ...WRONG_UPDATES,
+      'absent-matches',
+      'invented-values',
+      'empty-values',
+      'mistyped-values',
+    ],
   },
   'lost-write': {
     freedoms: ['lost-writes'],
-    tolerated: ['racy-updates', 'create-overwrites', 'erases-everything', 'torn-transactions'],
+    tolerated: [
+      'racy-updates',
+      'create-overwrites',
+      'create-race',
+      'erases-everything',
+      'torn-transactions',
+    ],
   },
   'failed-write-visible': { freedoms: ['failed-writes'] },
   duplicate: { freedoms: ['repeated-writes'] },

@@ -37,6 +37,10 @@ export interface Setup extends Combination {
   readonly conduct: Conduct;
   /** If true, the client omits each value that has a default. */
   readonly isTerse: boolean;
+  /** Whether the target has `delete` for a workload that does not need it. */
+  readonly canDelete: boolean;
+  /** If present, how the client of a correct store rejects a compare-and-set that expects an absent key. */
+  readonly createRejection: 'fail' | 'throw' | 'decline' | undefined;
   /** The options of `gong run`, apart from those that declare the promise. */
   readonly options: GivenOptions;
 }
@@ -134,7 +138,7 @@ export function drawSetup(combination: Combination, seed: string): Setup {
   const needsKills =
     bug?.needsKills ?? (loss !== undefined && (bug === undefined || random.float() < 0.5));
   // A few hundred operations meet a race only by luck, unless they come in the pairs of a dense open loop.
-  const isRace = bug?.name === 'racy-updates';
+  const isRace = bug?.name === 'racy-updates' || bug?.name === 'create-race';
   const mayHaveFaults = injectsFaults(command) && !isRace;
   const hasFaults = mayHaveFaults && (needsKills || random.float() < 0.25);
   const startsNodes = hasFaults || !['run', 'check', 'stale'].includes(command);
@@ -150,6 +154,8 @@ export function drawSetup(combination: Combination, seed: string): Setup {
     : random.pick(['kill', ...others]);
   const latencyNs = Math.min(random.pick(LATENCIES_NS), isRace ? RACE_LATENCY_NS_MAX : Infinity);
   const isClosedLoop = !hasFaults && latencyNs === SLOW_LATENCY_NS && random.float() < 0.5;
+  const ofAbsentKeys = workload.testsAbsentKeys === true ? random.fork('absent-keys') : undefined;
+  const rejections = bug === undefined ? (['fail', 'throw', 'decline'] as const) : [];
   return {
     ...combination,
     seed,
@@ -164,6 +170,8 @@ export function drawSetup(combination: Combination, seed: string): Setup {
       latencyNs,
     },
     isTerse: random.float() < 0.5,
+    canDelete: ofAbsentKeys?.pick([false, true, true]) === true,
+    createRejection: ofAbsentKeys?.pick([undefined, undefined, undefined, ...rejections]),
     options: {
       workload: workload.name,
       seed: String(random.integer(1, 1e9)),

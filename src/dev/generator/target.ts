@@ -1,8 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
+import { asArrayOrEmpty } from '../../../checker/internal.ts';
 import { findStoreModel } from '../../../workloads/testing/objects.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
-import type { ConsistencyPromise, Target, TargetDefinition } from '../../contracts/target.ts';
+import type {
+  Answer,
+  ConsistencyPromise,
+  Target,
+  TargetDefinition,
+} from '../../contracts/target.ts';
 import { OPTIONAL_STEPS } from '../../contracts/transaction-steps.ts';
 import { isReadOnly } from '../../harness/testing/fake-data.ts';
 import {
@@ -42,7 +48,7 @@ function describeTarget(setup: Setup) {
     declaration === 'read-mode' ? { strict, [WEAK_READ_MODE]: promise } : { default: promise };
   const members = {
     name: TARGET_NAME,
-    functions,
+    functions: setup.canDelete ? [...functions, 'delete'] : functions,
     nodes: countNodes(setup),
     readModes: Object.keys(byMode),
     hasLeader: topology === 'consensus',
@@ -95,6 +101,8 @@ function defineTarget(setup: Setup, store: FakeStore): TargetDefinition {
       const client = store.client(node, findStoreModel(options));
       return {
         async invoke(invocation, deadlineNs) {
+          const rejection = rejectCreate(setup, invocation);
+          if (rejection !== undefined) return rejection;
           const completion = await performOptionalSteps(invocation, (plain) =>
             topology === 'replicas' && node !== primary && !isReadOnly(plain)
               ? store.refuse('read-only')
@@ -106,6 +114,13 @@ function defineTarget(setup: Setup, store: FakeStore): TargetDefinition {
       };
     },
   };
+}
+
+function rejectCreate({ createRejection }: Setup, { f, value }: Invocation): Answer | undefined {
+  if (f !== 'cas' || asArrayOrEmpty(value)[0] !== null) return undefined;
+  if (createRejection === 'throw') throw new TypeError('the expected value is null');
+  if (createRejection === 'fail') return { type: 'fail', error: 'the expected value is null' };
+  return createRejection && { type: 'ok', applied: false };
 }
 
 /** A poll names its logs without the prefix of the run, which Maelstrom nodes never get. */

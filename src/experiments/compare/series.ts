@@ -117,7 +117,8 @@ export async function createRunTemplate(
     return { options, bench, flags: bench.config.runFlags, config: bench.config.run };
   }
   const flags = resolveRunFlags({ options });
-  return { options, flags, config: await planSoleWorkload({ ...flags, seed: '0' }) };
+  const config = await planSoleWorkload({ ...flags, seed: '0' }, { purpose: 'comparison' });
+  return { options, flags, config };
 }
 
 /** A series applies these options itself instead of passing them on to its runs. */

@@ -1,4 +1,5 @@
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import type { OmittedRequest } from '../../contracts/workload.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { AuditOmission } from '../../results/audit.ts';
 import type { FindingDiagnosis } from '../../results/diagnosis.ts';
@@ -166,6 +167,8 @@ export interface HuntResult extends OverallOutcome {
   readonly untestedFaults?: readonly UntestedFault[];
   /** The workloads that the hunt could use, but that no passed trial had. */
   readonly untestedWorkloads?: readonly string[];
+  /** The requests on absent keys that every passed trial with such tests has omitted. Absent in older results. */
+  readonly omittedRequests?: readonly OmittedRequest[];
   /** The sites of the passed trials; null if none ran under the system call filter. */
   readonly storage?: (SiteCoverage & { readonly unobservedFiles: readonly string[] }) | null;
   /** The lines in the logs of the passed trials that match each of the target's `huntLogPatterns`. */

@@ -1,6 +1,7 @@
 import { evidence } from '../../../nemesis/index.ts';
 import type { InjectedFault } from '../../contracts/evidence.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
+import type { OmittedRequest } from '../../contracts/workload.ts';
 import { isInjectedFault } from '../../harness/faults/schedule-file.ts';
 import { wasEffective } from '../../harness/gates/faults.ts';
 import { hasMissedData } from '../../harness/gates/stored-data.ts';
@@ -76,6 +77,8 @@ export class PassedTrials {
   readonly #unobservedFiles = new Set<string>();
   readonly #omissions = new Map<string, AuditOmission>();
   #effectiveFaults = 0;
+  /** Undefined until a trial has tested absent keys. */
+  #omittedRequests: readonly OmittedRequest[] | undefined;
 
   record({ options }: Trial, { record, workloads }: TrialResult): void {
     const count = (counts: Record<string, number>, name = ''): void => {
@@ -101,6 +104,13 @@ export class PassedTrials {
     this.#audits.restarted += hasRound(({ isAfterRestart }) => isAfterRestart);
     for (const one of omitted)
       if (!this.#omissions.has(one.step)) this.#omissions.set(one.step, one);
+    for (const { manifest, outcome } of workloads.map((one) => one.record)) {
+      if (manifest?.config['absentKeys'] !== true) continue;
+      const own = outcome?.omittedRequests ?? [];
+      this.#omittedRequests = (this.#omittedRequests ?? own).filter(({ request }) =>
+        own.some((one) => one.request === request),
+      );
+    }
   }
 
   /** Records a trial that the end of the search interrupted. */
@@ -125,6 +135,7 @@ export class PassedTrials {
       | 'audits'
       | 'untestedFaults'
       | 'untestedWorkloads'
+      | 'omittedRequests'
       | 'storage'
     >
   > {
@@ -189,6 +200,7 @@ export class PassedTrials {
       audits,
       untestedFaults,
       untestedWorkloads: [...names].filter((name) => this.#workloads[name] === undefined),
+      omittedRequests: this.#omittedRequests ?? [],
       storage,
     };
   }

@@ -6,6 +6,7 @@ import { describeExitCode } from '../../report/text/exit.ts';
 import { describeSiteCoverage, describeUnobservedFiles } from '../../report/text/storage.ts';
 import { renderLink } from '../../report/html/result-page.ts';
 import type { Block, Note } from '../../report/result-page.ts';
+import { describeOmittedRequest } from '../../results/omitted-requests.ts';
 import { formatSeconds } from '../run/text.ts';
 import { MEASUREMENT_RUNS } from './reproduce.ts';
 import type { Reproduction } from './shrink.ts';
@@ -186,7 +187,7 @@ function listGoalRows(scenarios: readonly ScenarioCoverage[], itemsMax: number):
 }
 
 function listDepthRows(result: HuntResult, itemsMax: number): NoteRows {
-  const { audits, storage, trials, logLines = {} } = result;
+  const { audits, storage, trials, logLines = {}, omittedRequests = [] } = result;
   const untested = storage?.untested.map((site) => `\`${site}\``) ?? [];
   return {
     audits: audits
@@ -202,6 +203,7 @@ function listDepthRows(result: HuntResult, itemsMax: number): NoteRows {
           ...describeUnobservedFiles(storage.unobservedFiles),
         ]
       : [],
+    'omitted requests': omittedRequests.map(describeOmittedRequest),
     'log lines': Object.entries(logLines).map(([pattern, count]) => `${count} × /${pattern}/`),
   };
 }

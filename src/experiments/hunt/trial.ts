@@ -20,7 +20,7 @@ import {
 } from '../run/child-run.ts';
 import { type Overdue, toOverdueExit } from '../run/deadline.ts';
 import { alignForConvergence } from '../../plan/flags/convergence-flags.ts';
-import type { ReplayOptions } from '../../plan/replay-file.ts';
+import { pinReplayOptions, type ReplayOptions } from '../../plan/replay-file.ts';
 import type { TrialFault } from './schedules.ts';
 import { uncoverStall } from '../outcome/outage.ts';
 import type { FailureKind } from '../../results/finding.ts';
@@ -74,7 +74,7 @@ export interface TrialWorkload {
 export function toReplayFile({ options, faults, isExact, quietTimeNs }: Trial): object {
   const hasQuietTime = quietTimeNs !== undefined;
   const schedule = { faults: alignForConvergence(faults, options), isExact, hasQuietTime };
-  return { schema: 1, options, ...serializeSchedule(schedule) };
+  return { schema: 1, options: pinReplayOptions(options), ...serializeSchedule(schedule) };
 }
 
 /**

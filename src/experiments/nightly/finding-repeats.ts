@@ -37,7 +37,7 @@ import { listOptionsIn, pickOptions, replaceFaults } from '../../lib/options/val
 import { formatCommand } from '../../lib/options/command-line.ts';
 import { alignForConvergence } from '../../plan/flags/convergence-flags.ts';
 import { findMaelstromWorkload } from '../../plan/flags/maelstrom-flags.ts';
-import { addReplayOptions } from '../../plan/replay-file.ts';
+import { addReplayOptions, pinReplayOptions } from '../../plan/replay-file.ts';
 import { parseDuration, SECOND } from '../../lib/duration.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 import type { FailureKind } from '../../results/finding.ts';
@@ -136,7 +136,7 @@ export class ReproductionPlanner {
       kind,
       cell,
       run,
-      options: own,
+      options: pinReplayOptions(own),
       terms,
       reproduction: { ...countRepeats(repeats, best), ...noteFailureWithoutFaults(repeats, best) },
     };

@@ -28,7 +28,7 @@ async function analyze(
   const { statistics, manifest } = await readRunRecord(paths.root);
   const { verdict } = await judgeFile(paths.history, { model: manifest?.model ?? '' });
   const result = { statistics, isComplete: true, ...end } as UncheckedRunResult;
-  const lists = { exits: [], findings: [], errors: [], notes: [] };
+  const lists = { exits: [], findings: [], errors: [], notes: [], omittedRequests: [] };
   const recorded = { plan, result, ...lists, checker: { verdict: async () => verdict } };
   const context = {
     plan,

@@ -131,6 +131,7 @@ export async function analyzeRun(
     endedEarly: result?.endedEarly ?? null,
     errors: errors.map((error) => ({ ...toRunError(error), exit: exitCodeOf(error) })),
     notes: [...recorded.notes, ...hints],
+    ...(recorded.omittedRequests.length > 0 && { omittedRequests: recorded.omittedRequests }),
     gatesKept: [...passedGates, ...(gate && !hasFailed(gate) ? [gate.gate] : [])],
     ...(untested !== undefined && { untestedDurability: untested }),
     // An interrupted run does not wait for the nodes to respond.

@@ -21,6 +21,7 @@ const RECORDED_ELSEWHERE: readonly OptionName[] = [
   'allow',
   'seed',
   'set',
+  'absentKeys',
   'threshold',
 ];
 
@@ -35,6 +36,7 @@ export function collectEffectiveSettings(flags: RunFlags, plan: RunPlan): Manife
     concurrency: sumLoads(plan).concurrency,
     rate: flags.rate ?? null,
     workload: load.settings ?? {},
+    ...(plan.workloads.some((one) => one.absentKeys !== undefined) && { absentKeys: true }),
     keyOps: load.keyOps,
     values: load.values ?? null,
     ...(flags.faultsAtOnce !== undefined && { faultsAtOnce: Number(flags.faultsAtOnce) }),

@@ -3,13 +3,16 @@ import type { LiveHistoryChecker } from '../../analysis/judge/live-checker.ts';
 import type { EstablishedViolation } from '../../analysis/judge/live-judge.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Target } from '../../contracts/target.ts';
+import type { OmittedRequest } from '../../contracts/workload.ts';
 import type { WorkloadOptions } from '../../harness/run-options.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import type { RunPlan } from '../../plan/run-plan.ts';
 import { adaptTargetToWorkload, type WorkloadPlan } from '../../plan/workloads.ts';
 import type { ClusterFinding } from '../../results/cluster-log.ts';
+import { describeOmittedRequest } from '../../results/omitted-requests.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { locateWorkload } from '../../results/workloads.ts';
+import { AbsentKeyProbe } from '../../targets/absent-key-probe.ts';
 import { LargeValueSender } from '../../targets/large-values/sender.ts';
 
 export interface WorkloadRecorderPorts {
@@ -35,12 +38,15 @@ export function locateWorkloadOfPlan(
 export class WorkloadRecorder implements AsyncDisposable {
   readonly paths: RunPaths;
   readonly findings: ClusterFinding[] = [];
+  /** Complete after `finish`. */
+  readonly omittedRequests: OmittedRequest[] = [];
   readonly #run: RunPlan;
   readonly #ports: WorkloadRecorderPorts;
   readonly #owned = new AsyncDisposableStack();
   /** By their settings. A revised plan keeps its checker unless it needs another check. */
   readonly #checkers = new Map<string, LiveHistoryChecker>();
   readonly #largeValues: LargeValueSender;
+  #absentKeyProbe: AbsentKeyProbe | undefined;
   #workload: WorkloadPlan;
   #checker: LiveHistoryChecker;
 
@@ -73,9 +79,18 @@ export class WorkloadRecorder implements AsyncDisposable {
 
   /** @param target - the target that all workloads of the run share */
   toHarnessOptions(target: Target): WorkloadOptions {
+    const { absentKeys, load, allowance } = this.#workload;
+    const now = (): number => this.#ports.clock.now();
+    const probe = absentKeys?.isProbed
+      ? new AbsentKeyProbe({ ...absentKeys, ...allowance, values: load.values, now })
+      : undefined;
+    this.#absentKeyProbe = probe;
+    const absentKeyRequests = probe?.understood ?? absentKeys?.requests;
+    const adapted = adaptTargetToWorkload(target, this.#workload);
     return {
       ...this.#workload,
-      target: this.#largeValues.wrapTarget(adaptTargetToWorkload(target, this.#workload)),
+      load: { ...load, ...(absentKeyRequests && { absentKeyRequests }) },
+      target: this.#largeValues.wrapTarget(probe?.wrapTarget(adapted) ?? adapted),
       paths: this.paths,
       judge: this.#checker,
       onFinding: (finding) => void this.findings.push(finding),
@@ -84,6 +99,13 @@ export class WorkloadRecorder implements AsyncDisposable {
 
   /** Returns the lines that the run's log gets after the load. */
   finish(): readonly string[] {
+    const { absentKeys, workload } = this.#workload;
+    this.omittedRequests.push(
+      ...(absentKeys?.omitted ?? []),
+      ...(this.#absentKeyProbe?.finish() ?? []),
+    );
+    for (const one of this.omittedRequests)
+      this.#ports.note(`note: ${workload.name} did not test ${describeOmittedRequest(one)}`);
     return this.#largeValues.finish();
   }
 

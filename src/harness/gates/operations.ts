@@ -1,3 +1,4 @@
+import { isAbsentTestKey } from '../../../workloads/absent-keys.ts';
 import { plural } from '../../lib/text.ts';
 import { parseSteps } from '../../analysis/anomalies/committed-writes.ts';
 import type { Phase, PhaseTracker } from '../../analysis/statistics/phase.ts';
@@ -50,7 +51,8 @@ export class OperationGates {
 
   record({ invocation, completion, intendedNs, invokedNs }: FinishedOperation): void {
     const counts = this.#counts.get(invocation.f);
-    if (counts === undefined) return;
+    // Creates would hide that every comparison with a value fails.
+    if (counts === undefined || isAbsentTestKey(invocation.key)) return;
     this.#steps.record(invocation, completion);
     if (completion.type === 'ok') {
       counts.ok++;

@@ -29,6 +29,10 @@ export type Behaviour =
   | 'racy-updates'
   /** A compare-and-set that expects an absent key always succeeds. */
   | 'create-overwrites'
+  /** Like `racy-updates`, but only for a compare-and-set that expects an absent key. */
+  | 'create-race'
+  /** A compare-and-set of an absent key always succeeds. */
+  | 'absent-matches'
   /** The comparison of a transaction with a value always fails. */
   | 'failed-comparisons'
   | 'lost-writes'
@@ -137,7 +141,7 @@ export class FakeData {
     const [finish, finishTwin] = [this.#own.begin(request), this.#twin?.begin(request)];
     if (!isReadOnly(invocation)) {
       if (this.#own.has('snapshots')) await this.#clock.sleep(random.integer(0, latencyNs));
-      if (this.#own.has('racy-updates')) await this.#clock.sleep(RACE_NS);
+      if (this.#own.mayRace(invocation)) await this.#clock.sleep(RACE_NS);
     }
     const completion = finish();
     if (finishTwin !== undefined && !isDeepStrictEqual(completion, finishTwin()))
@@ -172,7 +176,7 @@ class DataCopy {
       isDue: (flaw) =>
         flaw === 'guard-ignored'
           ? this.#skipsGuard
-          : flaw === 'create-overwrites' && behaviours.has(flaw),
+          : (flaw === 'create-overwrites' || flaw === 'absent-matches') && behaviours.has(flaw),
     });
   }
 
@@ -182,6 +186,11 @@ class DataCopy {
 
   has(behaviour: Behaviour): boolean {
     return this.#behaviours.has(behaviour);
+  }
+
+  mayRace({ f, value }: Invocation): boolean {
+    const isCreate = f === 'cas' && asArrayOrEmpty(value)[0] === null;
+    return this.has('racy-updates') || (isCreate && this.has('create-race'));
   }
 
   crash(windowNs: number): void {
@@ -285,7 +294,7 @@ class DataCopy {
     if (this.has('failed-comparisons') && comparesWithValue(invocation))
       return { type: 'ok', value: invocation.value, applied: false };
     const isSnapshot = this.has('snapshots');
-    const hasLostRace = this.has('racy-updates') && this.#hasLostRace(request, start);
+    const hasLostRace = this.mayRace(invocation) && this.#hasLostRace(request, start);
     // A namespace is one cell, but only the writes of one object should race.
     this.#skipsGuard = hasLostRace && NAMESPACE_MODELS.has(session.model);
     const isRacy = hasLostRace && !this.#skipsGuard;

@@ -293,6 +293,12 @@ export const RUN_OPTIONS = {
     notIn: ['stale'],
     help: 'write values from 0 to n-1 instead of unique values',
   },
+  absentKeys: {
+    affects: 'load',
+    notIn: ['stale'],
+    help: 'let the workload register also create, compare and delete absent keys (default, except in comparisons and sweeps)',
+    negatedHelp: 'omit these requests',
+  },
   nemesis: {
     value: '<kinds>',
     default: 'none',

@@ -55,9 +55,10 @@ function parsePair(value: Json): readonly [Json, Json] | undefined {
 }
 
 const REGISTER_TRANSLATOR: OperationCallTranslator = {
-  functions: ['read', 'write', 'cas'],
+  functions: ['read', 'write', 'cas', 'delete'],
   call(f, key, value) {
     if (f === 'read') return { type: 'read', of: 'value', key };
+    if (f === 'delete') return toCommandCall({ type: 'delete', key });
     if (f === 'cas') {
       const pair = parsePair(value);
       if (pair === undefined) return undefined;

@@ -36,6 +36,7 @@ export function makeConsulTarget(): Target & LaunchableTarget {
     standardPorts: { client: 8500, others: [53, 8300, 8301, 8302, 8400, 8502, 8503, 8600] },
     readModes: ['default', 'consistent', 'stale'],
     functions: ['read', 'write', 'cas', 'acquire', 'renew', 'release'],
+    registerRequests: { delete: true },
     // Consul 1.8 limits a transaction to this many operations.
     batchLoading: { keysMax: 64 },
     hasLeader: true,

@@ -46,7 +46,7 @@ export function addBuiltInClient(
   const base = source.makeTarget();
   requireSupportedMembers(file, definition, base);
   const { clientSettings = [], isolation, standardPorts, batchLoading, topology } = base;
-  const { sql, asServer } = base;
+  const { sql, asServer, registerRequests } = base;
   const select = (settings: UnparsedSettingValues, isOfClient: boolean): UnparsedSettingValues =>
     Object.fromEntries(
       Object.entries(settings).filter(([name]) => clientSettings.includes(name) === isOfClient),
@@ -80,6 +80,7 @@ export function addBuiltInClient(
     ...(asServer && { asServer: followServerAccess(() => configured.asServer ?? asServer) }),
     hasCustomClients: false,
     functions: definition.functions ?? base.functions,
+    ...(definition.functions === undefined && registerRequests && { registerRequests }),
     // A promise that ignores the read mode must not be applied to a weaker one.
     readModes: definition.readModes ?? base.readModes.slice(0, 1),
     clientSettings: [...clientSettings, ...(own.clientSettings ?? [])],

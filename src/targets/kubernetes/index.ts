@@ -58,6 +58,8 @@ export function makeKubernetesTarget(): Target & LaunchableTarget {
       }),
     readModes: ['consistent', 'cached'],
     functions: ['read', 'write', 'cas', 'list', 'watch', 'create', 'update', 'delete'],
+    // An update of a deleted Lease creates it, so a compare-and-set would not notice the delete.
+    registerRequests: { delete: false },
     resources: [...RESOURCES_BY_NAME.keys()],
     // The leader is that of etcd.
     hasLeader: true,

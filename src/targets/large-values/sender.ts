@@ -8,6 +8,7 @@ import {
 import { SECOND } from '../../lib/duration.ts';
 import { makeRandom, type SeededRandomGenerator } from '../../lib/prng.ts';
 import { formatError } from '../file/error-text.ts';
+import { connectProbe, observeWrites } from '../probe-client.ts';
 import {
   expand,
   findWrittenValue,
@@ -124,30 +125,20 @@ export class LargeValueSender {
   /** Returns the target itself if the run has no large values. */
   wrapTarget(target: Target): Target {
     if (this.#share === 0) return target;
-    return {
+    const enlarging: Target = {
       ...target,
-      connect: (url, options, nodeUrls) => {
-        const client = target.connect(url, options, nodeUrls);
-        const connectProbe = async (): Promise<Client> => {
-          const own = { ...options, isProbe: true };
-          await target.prepareClients?.(url, own, 1);
-          return target.connect(url, own, nodeUrls);
-        };
+      connect: (...node) => {
+        const client = target.connect(...node);
         return {
-          invoke: async (invocation, deadlineNs) => {
-            const completion = await this.#invoke(client, invocation, deadlineNs);
-            const isDue =
-              this.#state === 'unverified' &&
-              completion.type === 'ok' &&
-              this.#ports.now() >= this.#nextNs;
-            if (isDue && findWrittenValue(invocation) !== undefined)
-              void this.#probe(connectProbe, deadlineNs);
-            return completion;
-          },
+          invoke: (invocation, deadlineNs) => this.#invoke(client, invocation, deadlineNs),
           [Symbol.asyncDispose]: () => client[Symbol.asyncDispose](),
         };
       },
     };
+    return observeWrites(enlarging, (node, deadlineNs) => {
+      if (this.#state === 'unverified' && this.#ports.now() >= this.#nextNs)
+        void this.#probe(() => connectProbe(target, node), deadlineNs);
+    });
   }
 
   /** Ends the large values, and returns the lines for the log of the run. */

@@ -30,6 +30,7 @@ export function makeNatsTarget(): Target & LaunchableTarget {
     // NATS's clients create a bucket with `allow_direct`, and then read from any replica.
     unconfiguredReadMode: 'direct',
     functions: ['read', 'write', 'cas', 'enqueue', 'dequeue'],
+    registerRequests: { delete: true },
     batchLoading: { keysMax: 128 },
     hasLeader: true,
     nodesDefault: () => 3,

@@ -60,6 +60,7 @@ export function makeRedisTarget(
     },
     readModes: ['any', 'primary'],
     functions: SUPPORTED_FUNCTIONS,
+    registerRequests: { delete: true },
     // An MSET blocks the other clients of the server, so it must stay short.
     batchLoading: { keysMax: 500 },
     hasLeader: hasFailover,

@@ -16,6 +16,7 @@ const MICRO_OPS_BY_MODEL: ReadonlyMap<string, readonly string[]> = new Map([
   ['rw-transactions', ['r', 'w', ...OPTIONAL_STEPS]],
 ]);
 
+/** There is no `delete`: one that matches no row commits nothing, so a stale server could acknowledge it. */
 export const SUPPORTED_FUNCTIONS: readonly string[] = ['read', 'write', 'cas', 'txn', 'scan'];
 export const SUPPORTED_MODELS: readonly string[] = [
   ...REGISTER_MODELS,

@@ -39,6 +39,7 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
     // ZooKeeper's clients send `sync` only if the application calls it.
     unconfiguredReadMode: 'local',
     functions: ['read', 'write', 'cas', 'enqueue', 'dequeue', 'acquire', 'renew', 'release'],
+    registerRequests: { delete: true },
     batchLoading: { keysMax: 250 },
     hasLeader: true,
     nodesDefault: () => 3,

@@ -122,6 +122,11 @@ export const DIAGNOSIS_TEXTS: Readonly<
     title: 'Value that no client wrote',
     typicalCause: 'data is corrupt, the client decodes it wrongly, or another writer uses the key',
   },
+  'condition-ignored': {
+    title: 'Create of an existing key, or update of an absent key',
+    typicalCause:
+      'the store skips the comparison, does not compare and write atomically, or has lost the earlier change; or the client omits the condition or misreads the response',
+  },
   'two-lock-holders': {
     title: 'Two lock holders',
     typicalCause:
@@ -145,7 +150,7 @@ export function withIgnoredCondition(name: 'failed-write-applied' | 'value-never
   const { title, typicalCause } = DIAGNOSIS_TEXTS[name];
   return {
     title: `${title}, or a compare-and-set ignored its condition`,
-    typicalCause: `the store skips the comparison, for example on an absent key; or ${typicalCause}`,
+    typicalCause: `the store skips the comparison or the client omits the condition, for example on an absent key; or ${typicalCause}`,
   };
 }
 

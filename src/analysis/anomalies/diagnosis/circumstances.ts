@@ -4,8 +4,8 @@ import type { Diagnosis } from '../../../results/diagnosis.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 
 /**
- * Adds what the run knows to the diagnosis of a failed key. Documented behaviour, the role of a node
- * and a failed write explain a violation better, and a named pattern already accounts for the faults before it.
+ * Adds what the run knows to the diagnosis of a failed key. Documented behaviour, the role of a node,
+ * a failed write and a condition explain a violation better, and a named pattern already accounts for the faults before it.
  *
  * @param events - the cluster log; empty if it is missing, so that the faults are unknown
  */
@@ -17,7 +17,11 @@ export function withCircumstances(
   const { name, isExcused, anomaly, operations } = diagnosis;
   const completions = operations.flatMap(({ returnTime }) => returnTime ?? []);
   const isOfKey = anomaly === undefined && verdict.failures.length > 0 && completions.length > 0;
-  const isExplained = isExcused || name.endsWith('-read') || name === 'failed-write-applied';
+  const isExplained =
+    isExcused ||
+    name.endsWith('-read') ||
+    name === 'failed-write-applied' ||
+    name === 'condition-ignored';
   if (!isOfKey || isExplained) return diagnosis;
   const violationNs = Math.max(...completions);
   const firstFaultNs = events.find(({ type }) => type === 'inject')?.time ?? Infinity;

@@ -8,7 +8,7 @@ import {
 } from '../../../results/verdict.ts';
 import { isRead } from '../relaxation.ts';
 import type { ViolationGroup } from '../violation.ts';
-import type { PatternMatch, PatternMatcher } from './patterns.ts';
+import { matchIgnoredCondition, type PatternMatch, type PatternMatcher } from './patterns.ts';
 import {
   type DiagnosisExample,
   type DiagnosisTally,
@@ -53,9 +53,10 @@ export function tallyFromCounterexample(
   }
   const proof = listProofOperations(failure);
   const byRole = kind === 'stale-or-lost' ? matchAllReads(proof, matcher) : undefined;
-  const match =
-    byRole ??
-    matcher.withoutPattern(proof, isForeignRelease(failure) ? 'foreign-release' : undefined);
+  const name = isForeignRelease(failure)
+    ? 'foreign-release'
+    : matchIgnoredCondition(kind, failure.couldNotPlace, proof);
+  const match = byRole ?? matcher.withoutPattern(proof, name);
   const completions = proof.map(({ returnTime }) => returnTime).filter(Number.isFinite);
   // For a custom model, the checker's sentence names only the impossible result.
   const example = (): DiagnosisExample => ({

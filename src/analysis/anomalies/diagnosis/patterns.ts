@@ -1,4 +1,5 @@
 import { type Columns, Cursor, type Operation } from '../../../../checker/index.ts';
+import { asArrayOrEmpty } from '../../../../checker/internal.ts';
 import type { AnomalyKind } from '../../../contracts/anomaly.ts';
 import type { InjectedFault } from '../../../contracts/evidence.ts';
 import { countValuesBelow } from '../../../lib/binary-search.ts';
@@ -109,7 +110,8 @@ export class PatternMatcher {
   match(violation: ObservedViolation): PatternMatch {
     const { name, observer, missed, others = [] } = violation;
     const match = name === undefined && missed && this.#matchMissedWrite({ ...violation, missed });
-    return match || this.withoutPattern([observer, missed, ...others], name);
+    const own = name ?? matchIgnoredCondition(violation.kind, observer, missed ? [missed] : []);
+    return match || this.withoutPattern([observer, missed, ...others], own);
   }
 
   /** States the restarts between the operations, and the roles of their servers. */
@@ -393,6 +395,17 @@ export class PatternMatcher {
     }
     return undefined;
   }
+}
+
+/** Matches an applied compare-and-set that needed an absent key, or the value that a delete had removed. */
+export function matchIgnoredCondition(
+  kind: AnomalyKind,
+  { f, applied, input }: Pick<Operation, 'f' | 'applied' | 'input'>,
+  missed: readonly Pick<Operation, 'f'>[],
+): DiagnosisName | undefined {
+  if (kind !== 'lost-update' || f !== 'cas' || !applied) return undefined;
+  const isCreate = asArrayOrEmpty(input)[0] === null;
+  return isCreate || missed.some((one) => one.f === 'delete') ? 'condition-ignored' : undefined;
 }
 
 /** Whether the store had had ample time to replicate and store the write when the fault began. */

@@ -51,6 +51,7 @@ export function scriptRepetitions(scripts: readonly string[]): ExecuteRepetition
       findings: [],
       errors,
       notes: [],
+      omittedRequests: [],
     };
     return { plan, workloads: [recorded] };
   };
