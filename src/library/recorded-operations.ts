@@ -87,11 +87,11 @@ function interpretResult(call: RecordedCall, { words = [], name }: Model): reado
   return [{ ...operation, output: input }];
 }
 
-/** Returns the model `kv` with a `delete` whose result `true` means that the key was present. */
+/** Returns the model `kv` or `cas-register` with a `delete` whose result `true` means that the key was present. */
 export function withCheckedDeletes(model: Model, operations: readonly Operation[]): Model {
   const hasFoundKey = ({ f, output }: Operation): boolean => f === 'delete' && output === true;
-  if (model.name !== 'kv' || model.words === undefined || !operations.some(hasFoundKey))
-    return model;
+  const hasDeletes = model.name === 'kv' || model.name === 'cas-register';
+  if (!hasDeletes || model.words === undefined || !operations.some(hasFoundKey)) return model;
   // The specialized engines would assume the effects of the original.
   const general = { ...model };
   delete general.overwrite;

@@ -195,12 +195,14 @@ test('mistakes of the test are type errors, and never violations', async () => {
   );
 });
 
-test('a delete that returns true has found the key', async () => {
+test.each([
+  ['kv', 'put'],
+  ['cas-register', 'write'],
+] as const)('in the model %s, a delete that returns true has found the key', async (model, f) => {
   const check = (second: boolean) =>
-    assertLinearizable(
-      recordCalls(['put', 1, 0], ['delete', null, true], ['delete', null, second]),
-      { model: 'kv' },
-    );
+    assertLinearizable(recordCalls([f, 1, 0], ['delete', null, true], ['delete', null, second]), {
+      model,
+    });
   await check(false);
   await expect(check(true)).rejects.toThrow('not linearizable');
 });

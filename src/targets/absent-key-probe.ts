@@ -17,6 +17,7 @@ const FIRST_PAUSE_NS = SECOND / 10;
 const PAUSE_NS_MAX = SECOND;
 /** The keys follow those of the probes for large values. */
 const FIRST_PROBE_KEY = 2_100_000_000;
+const PROBE_KEY_PATTERN = /(?:gong-\w+-)?(?:w\d+-)?k21\d{8}/g;
 
 export interface AbsentKeyProbeOptions {
   readonly requests: readonly AbsentKeyRequest[];
@@ -105,11 +106,9 @@ export class AbsentKeyProbe {
       const key = `k${FIRST_PROBE_KEY + this.#keys++}`;
       try {
         await using client = await connect();
-        const result = await act((f, value) => client.invoke({ f, key, value }, deadlineNs));
-        // The same reason in another run must have the same text.
-        return result.type === 'failed' ? failed(result.why.replaceAll(key, 'KEY')) : result;
+        return await act((f, value) => client.invoke({ f, key, value }, deadlineNs));
       } catch (error) {
-        return failed(`the client failed with "${formatError(error).replaceAll(key, 'KEY')}"`);
+        return failed(`the client failed with "${formatError(error)}"`);
       }
     };
     const attempt = await onNewKey((send) => this.#perform(request, send));
@@ -141,8 +140,9 @@ export class AbsentKeyProbe {
   }
 }
 
+/** A hunt prints each note once, so the text must not vary with the key. */
 function failed(why: string): Attempt {
-  return { type: 'failed', why };
+  return { type: 'failed', why: why.replaceAll(PROBE_KEY_PATTERN, 'KEY') };
 }
 
 function expectOk(subject: string, completion: Completion): Attempt {

@@ -39,13 +39,14 @@ export interface Setup extends Combination {
   readonly isTerse: boolean;
   /** Whether the target has `delete` for a workload that does not need it. */
   readonly canDelete: boolean;
-  /** If present, how the client of a correct store rejects a compare-and-set that expects an absent key. */
-  readonly createRejection: 'fail' | 'throw' | 'decline' | undefined;
+  /** How the client of a correct store rejects a compare-and-set of an absent key. */
+  readonly rejection: 'fail' | 'throw' | 'decline' | 'none';
   /** The options of `gong run`, apart from those that declare the promise. */
   readonly options: GivenOptions;
 }
 
 const STEP_SETTINGS = ['workload.rangeShare=0.2', 'workload.waitShare=0.1'];
+const REJECTIONS = ['fail', 'throw', 'decline', 'none', 'none', 'none'] as const;
 const MICROSECOND = 1_000;
 const LATENCIES_NS = [5 * MICROSECOND, 200 * MICROSECOND, 3 * MILLISECOND, 30 * MILLISECOND];
 /** On a slower store, the clients fall behind the rate, and no longer start in pairs. */
@@ -155,7 +156,6 @@ export function drawSetup(combination: Combination, seed: string): Setup {
   const latencyNs = Math.min(random.pick(LATENCIES_NS), isRace ? RACE_LATENCY_NS_MAX : Infinity);
   const isClosedLoop = !hasFaults && latencyNs === SLOW_LATENCY_NS && random.float() < 0.5;
   const ofAbsentKeys = workload.testsAbsentKeys === true ? random.fork('absent-keys') : undefined;
-  const rejections = bug === undefined ? (['fail', 'throw', 'decline'] as const) : [];
   return {
     ...combination,
     seed,
@@ -171,7 +171,7 @@ export function drawSetup(combination: Combination, seed: string): Setup {
     },
     isTerse: random.float() < 0.5,
     canDelete: ofAbsentKeys?.pick([false, true, true]) === true,
-    createRejection: ofAbsentKeys?.pick([undefined, undefined, undefined, ...rejections]),
+    rejection: bug === undefined ? (ofAbsentKeys?.pick(REJECTIONS) ?? 'none') : 'none',
     options: {
       workload: workload.name,
       seed: String(random.integer(1, 1e9)),

@@ -85,6 +85,7 @@ export function adaptTarget(setup: Setup, store: FakeStore, code: UserCodeBounda
 function defineTarget(setup: Setup, store: FakeStore): TargetDefinition {
   const [{ topology, isTerse }, { members, byMode }] = [setup, describeTarget(setup)];
   const [primary] = store.nodes;
+  const written = new Set<string | undefined>();
   return {
     ...members,
     promises: ({ readMode }) => defined(byMode[readMode], 'unknown read mode'),
@@ -101,7 +102,7 @@ function defineTarget(setup: Setup, store: FakeStore): TargetDefinition {
       const client = store.client(node, findStoreModel(options));
       return {
         async invoke(invocation, deadlineNs) {
-          const rejection = rejectCreate(setup, invocation);
+          const rejection = rejectAbsentKey(setup, invocation, written);
           if (rejection !== undefined) return rejection;
           const completion = await performOptionalSteps(invocation, (plain) =>
             topology === 'replicas' && node !== primary && !isReadOnly(plain)
@@ -116,11 +117,17 @@ function defineTarget(setup: Setup, store: FakeStore): TargetDefinition {
   };
 }
 
-function rejectCreate({ createRejection }: Setup, { f, value }: Invocation): Answer | undefined {
-  if (f !== 'cas' || asArrayOrEmpty(value)[0] !== null) return undefined;
-  if (createRejection === 'throw') throw new TypeError('the expected value is null');
-  if (createRejection === 'fail') return { type: 'fail', error: 'the expected value is null' };
-  return createRejection && { type: 'ok', applied: false };
+/** Like a client of an earlier release, which never had to compare an absent key. */
+function rejectAbsentKey(
+  { rejection }: Setup,
+  { f, key, value }: Invocation,
+  written: Set<string | undefined>,
+): Answer | undefined {
+  if (f === 'write') written.add(key);
+  if (f !== 'cas' || (asArrayOrEmpty(value)[0] !== null && written.has(key))) return undefined;
+  if (rejection === 'throw') throw new TypeError(`${key} has no version`);
+  if (rejection === 'fail') return { type: 'fail', error: `${key} not found` };
+  return rejection === 'decline' ? { type: 'ok', applied: false } : undefined;
 }
 
 /** A poll names its logs without the prefix of the run, which Maelstrom nodes never get. */

@@ -1,5 +1,6 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import type { AbsentKeyRequest } from '../../contracts/workload.ts';
 import { createDiscardingStream } from '../../dev/testing/fake-terminal.ts';
 import { planHunt } from '../../dev/testing/planned-trials.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
@@ -7,11 +8,12 @@ import { FakeRunPerformer } from '../../dev/testing/scripted-runs.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import { DEFAULT_RUN_FLAGS } from '../../lib/options/values.ts';
-import { readRunRecord } from '../../report/index.ts';
+import { type LoadedRunDirectory, readRunRecord } from '../../report/index.ts';
 import { createSampleRunDirectory } from '../../report/testing/sample-run.ts';
 import { planRun } from '../../plan/run-plan.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
 import { type HuntRequest, performHunt } from './hunt.ts';
+import { huntMarkdown } from './page.ts';
 import { decideHuntOutcome } from './result.ts';
 import { findDefaultJobLimits, resolveSearchSpace } from './space.ts';
 import { describeHuntPlan, describeHuntResult, HuntProgressView } from './terminal.ts';
@@ -86,6 +88,33 @@ async function hunt(exits: readonly ExitCode[], change: Partial<HuntRequest> = {
   });
   return result;
 }
+
+test('a hunt reports the requests that all of its trials with absent keys have omitted', async () => {
+  using sample = await createSampleRunDirectory();
+  const plain = await readRunRecord(sample.paths.root);
+  const manifest = defined(plain.manifest, 'a manifest');
+  const omit = (...requests: readonly AbsentKeyRequest[]): LoadedRunDirectory => ({
+    ...plain,
+    manifest: { ...manifest, config: { absentKeys: true } },
+    outcome: {
+      ...defined(plain.outcome, 'an outcome'),
+      omittedRequests: requests.map((request) => ({ request, why: 'refused' })),
+    },
+  });
+  const records = [omit('create', 'delete'), plain, omit('create')];
+  const ended = new AbortController();
+  const result = await hunt([], {
+    signal: ended.signal,
+    observer: { trialEnded: () => records.length === 0 && ended.abort(), print: () => {} },
+    async run() {
+      const record = records.shift() ?? plain;
+      const workloads = [{ name: 'register', exit: 0, record } as const];
+      return { exit: 0, finding: undefined, why: undefined, record, workloads, seconds: 1 };
+    },
+  });
+  expect(result.omittedRequests).toEqual([{ request: 'create', why: 'refused' }]);
+  expect(huntMarkdown(result)).toContain('a cas that creates a key: refused');
+});
 
 test('trials use every kind of workload and every linearizable read mode, and no stale reads', async () => {
   const trials = await drawTrials({ target: 'raft' });

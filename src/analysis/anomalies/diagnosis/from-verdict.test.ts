@@ -64,3 +64,17 @@ test('a read of the failed write leaves one explanation', async () => {
     line: 9,
   });
 });
+
+test.each([
+  ['1 write 1; 1 delete; 2 read null null; 2 cas [null,2]; 1 read null 2', []],
+  ['1 write 1; 1 delete; 2 read null 1', ['undiagnosed']],
+  ['1 write 1; 1 delete; 2 cas [1,2]', ['condition-ignored']],
+  ['1 cas [null,1]; 2 cas [null,2]', ['condition-ignored']],
+  ['1 cas [1,2]; 2 read null 2', ['condition-ignored']],
+  ['1 write 3; 1 cas [1,2]', ['value-never-written']],
+  ['1 cas [null,1]; 1 cas [1,2]; 2 cas [1,3]', ['undiagnosed']],
+])('the register history %s has the diagnoses %j', async (history, names) => {
+  const events = parseHistory(history);
+  const { diagnoses } = await assessHistory({ model: 'cas-register' }, events, { log: [] });
+  expect(diagnoses.map(({ name }) => name)).toEqual(names);
+});
