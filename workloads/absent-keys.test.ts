@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { Invocation } from '../src/contracts/client.ts';
-import type { AbsentKeyRequest, WorkloadOptions } from '../src/contracts/workload.ts';
+import { type AbsentKeyRequest, isAbsentTestKey } from '../src/contracts/absent-keys.ts';
+import type { WorkloadOptions } from '../src/contracts/workload.ts';
 import { findPairRole } from '../src/harness/interpreter/pairs.ts';
 import { makeRandom } from '../src/lib/prng.ts';
-import { isAbsentTestKey } from './absent-keys.ts';
 import { register } from './register.ts';
 import { InMemoryStore } from './testing/objects.ts';
 

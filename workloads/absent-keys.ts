@@ -3,8 +3,12 @@
  * their own, so the other keys keep their unique values and are never absent after their first write.
  */
 import type { Invocation } from '../src/contracts/client.ts';
+import {
+  ABSENT_TEST_KEYS,
+  type AbsentKeyRequest,
+  isAbsentTestKey,
+} from '../src/contracts/absent-keys.ts';
 import type {
-  AbsentKeyRequest,
   Generator,
   NextOperationRequest,
   WorkloadOptions,
@@ -15,17 +19,9 @@ import { finalRead, readInvocation } from './register-keys.ts';
 /** The tests get one of this many operations. A fast store has soon had enough of them. */
 const PERIOD = { early: 10, late: 40 };
 const EARLY_KEY_COUNT = 50;
-/** The keys are integers like all others, and precede the marker keys. */
-const FIRST_KEY_NUMBER = 900_000_000;
-const KEY_COUNT_MAX = 100_000_000;
-const KEY_PATTERN = /^k9\d{8}$/;
 
 /** One operation, or two that race. */
 type Step = readonly [Invocation] | readonly [Invocation, Invocation];
-
-export function isAbsentTestKey(key: string | undefined): boolean {
-  return key?.length === 10 && KEY_PATTERN.test(key);
-}
 
 /** Draws no random numbers, and returns the generator itself if the run has no such tests. */
 export function addAbsentKeyTests(generator: Generator, options: WorkloadOptions): Generator {
@@ -95,7 +91,8 @@ class AbsentKeyTests {
   #beginKey(): void {
     this.#finished.push(...this.listOpenKeys());
     const number = this.#keyCount++;
-    this.#key = number < KEY_COUNT_MAX ? `k${FIRST_KEY_NUMBER + number}` : undefined;
+    const { first, count } = ABSENT_TEST_KEYS;
+    this.#key = number < count ? `k${first + number}` : undefined;
     if (this.#key !== undefined) this.#steps = this.#listSteps(this.#key, number);
   }
 

@@ -390,6 +390,8 @@ test('inferModel selects a model by function names and breaks ties by the operat
   expect(inferModel([])).toBeUndefined();
   expect(inferModel(['read', 'pop'])).toBeUndefined();
   expect(inferModel(['read', 'write'])?.name).toBe('register');
+  expect(inferModel(['read', 'write', 'cas', 'delete'])?.name).toBe('cas-register');
+  expect(inferModel(['cas', 'delete'])?.name).toBe('kv');
   expect(inferModel(['enqueue', 'dequeue'])?.name).toBe('queue');
   expect(inferModel(['acquire', 'release'])?.name).toBe('mutex');
   expect(inferModel(['txn'])?.name).toBe('multi-register');

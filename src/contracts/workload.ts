@@ -1,19 +1,8 @@
 import type { SeededRandomGenerator } from '../lib/prng.ts';
 import type { Json } from '../../checker/index.ts';
+import type { AbsentKeyRequest } from './absent-keys.ts';
 import type { Completion, Invocation } from './client.ts';
 import type { NodeId } from './names.ts';
-
-/**
- * A request that tests conditions on absent keys: a `cas` from null on a new key (`create`) or on a
- * deleted one (`recreate`), a `cas` that expects a value of an absent key (`expect`), or a `delete`.
- */
-export type AbsentKeyRequest = 'create' | 'expect' | 'delete' | 'recreate';
-
-/** A request that a run has not tested, although its target has the function. */
-export interface OmittedRequest {
-  readonly request: AbsentKeyRequest;
-  readonly why: string;
-}
 
 export interface WorkloadOptions {
   /** The number of operations on a key before a new key replaces it. */

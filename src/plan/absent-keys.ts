@@ -1,5 +1,6 @@
 /** Decides which requests on absent keys a workload sends. */
-import type { AbsentKeyRequest, OmittedRequest, Workload } from '../contracts/workload.ts';
+import type { AbsentKeyRequest, OmittedRequest } from '../contracts/absent-keys.ts';
+import type { Workload } from '../contracts/workload.ts';
 import type { PlanInputs } from './inputs.ts';
 import type { SystemUnderTest } from './system.ts';
 

@@ -22,7 +22,7 @@ import { listThresholdResults } from './thresholds.ts';
 import { markVacuousVerdictUnknown } from '../results/nothing-proved.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 import { viewVerdict } from './verdicts/index.ts';
-import type { OmittedRequest } from '../contracts/workload.ts';
+import type { OmittedRequest } from '../contracts/absent-keys.ts';
 import { describeLingeringDamage } from './lingering-damage.ts';
 import type { ExcuseDecision, LossCheck } from '../results/excuses.ts';
 

@@ -1,4 +1,4 @@
-import type { OmittedRequest } from '../contracts/workload.ts';
+import type { OmittedRequest } from '../contracts/absent-keys.ts';
 import type { ExitCode } from '../lib/exit-codes.ts';
 import { readFileSync } from 'node:fs';
 import type { Json } from '../../checker/index.ts';

@@ -1,4 +1,4 @@
-import type { AbsentKeyRequest, OmittedRequest } from '../contracts/workload.ts';
+import type { AbsentKeyRequest, OmittedRequest } from '../contracts/absent-keys.ts';
 
 const REQUEST_TEXTS: Readonly<Record<AbsentKeyRequest, string>> = {
   create: 'a cas that creates a key',

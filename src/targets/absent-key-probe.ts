@@ -5,7 +5,7 @@
 import type { Json } from '../../checker/index.ts';
 import type { Client, Completion } from '../contracts/client.ts';
 import type { Target } from '../contracts/target.ts';
-import type { AbsentKeyRequest, OmittedRequest } from '../contracts/workload.ts';
+import type { AbsentKeyRequest, OmittedRequest } from '../contracts/absent-keys.ts';
 import { SECOND } from '../lib/duration.ts';
 import { formatError } from './file/error-text.ts';
 import { connectProbe, observeWrites } from './probe-client.ts';

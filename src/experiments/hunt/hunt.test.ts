@@ -1,6 +1,6 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { AbsentKeyRequest } from '../../contracts/workload.ts';
+import type { AbsentKeyRequest } from '../../contracts/absent-keys.ts';
 import { createDiscardingStream } from '../../dev/testing/fake-terminal.ts';
 import { planHunt } from '../../dev/testing/planned-trials.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';

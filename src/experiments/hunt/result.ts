@@ -1,5 +1,5 @@
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
-import type { OmittedRequest } from '../../contracts/workload.ts';
+import type { OmittedRequest } from '../../contracts/absent-keys.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { AuditOmission } from '../../results/audit.ts';
 import type { FindingDiagnosis } from '../../results/diagnosis.ts';

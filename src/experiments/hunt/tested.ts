@@ -1,7 +1,7 @@
 import { evidence } from '../../../nemesis/index.ts';
 import type { InjectedFault } from '../../contracts/evidence.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
-import type { OmittedRequest } from '../../contracts/workload.ts';
+import type { OmittedRequest } from '../../contracts/absent-keys.ts';
 import { isInjectedFault } from '../../harness/faults/schedule-file.ts';
 import { wasEffective } from '../../harness/gates/faults.ts';
 import { hasMissedData } from '../../harness/gates/stored-data.ts';

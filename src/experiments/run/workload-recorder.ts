@@ -3,7 +3,7 @@ import type { LiveHistoryChecker } from '../../analysis/judge/live-checker.ts';
 import type { EstablishedViolation } from '../../analysis/judge/live-judge.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Target } from '../../contracts/target.ts';
-import type { OmittedRequest } from '../../contracts/workload.ts';
+import type { OmittedRequest } from '../../contracts/absent-keys.ts';
 import type { WorkloadOptions } from '../../harness/run-options.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import type { RunPlan } from '../../plan/run-plan.ts';

@@ -1,7 +1,7 @@
-import { isAbsentTestKey } from '../../../workloads/absent-keys.ts';
 import { plural } from '../../lib/text.ts';
 import { parseSteps } from '../../analysis/anomalies/committed-writes.ts';
 import type { Phase, PhaseTracker } from '../../analysis/statistics/phase.ts';
+import { isAbsentTestKey } from '../../contracts/absent-keys.ts';
 import type { Invocation } from '../../contracts/client.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import type { FinishedOperation } from '../recorder.ts';

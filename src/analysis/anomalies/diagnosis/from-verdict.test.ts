@@ -66,7 +66,7 @@ test('a read of the failed write leaves one explanation', async () => {
 });
 
 test.each([
-  ['1 write 1; 1 delete; 2 read null null; 2 cas [null,2]; 1 read null 2', []],
+  ['1 write 1; 1 delete; 2 read null null; 2 cas [null,2]; 3 read null 2', []],
   ['1 write 1; 1 delete; 2 read null 1', ['undiagnosed']],
   ['1 write 1; 1 delete; 2 cas [1,2]', ['condition-ignored']],
   ['1 cas [null,1]; 2 cas [null,2]', ['condition-ignored']],
