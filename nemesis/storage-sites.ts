@@ -112,6 +112,7 @@ export async function injectAtSite(
     point: planned.point ?? readPoint(planned.kind, fault),
     tested: planned.testedPoints,
     provocationNs: planned.provocationNs,
+    siteWaitNs: planned.siteWaitNs,
     recovery,
     random: makeRandom(planned.seed).fork('site'),
     signal,

@@ -8,7 +8,7 @@ import type {
 import { defined } from '../src/lib/assert.ts';
 import { invokeInstruction } from './generator/base.ts';
 import { OperationChooser } from './generator/mix.ts';
-import { LARGE_SHARE_SETTING, READ_SHARE_SETTING } from './keys.ts';
+import { LARGE_VALUE_SETTINGS, READ_SHARE_SETTING } from './keys.ts';
 import {
   ValueGenerator,
   readInvocation,
@@ -53,7 +53,7 @@ export const churn: Workload = {
   functions: ['read', 'write'],
   mutations: ['write'],
   hasPermanentKeys: true,
-  settings: [READ_SHARE_SETTING, REGISTER_COUNT_SETTING, LARGE_SHARE_SETTING],
+  settings: [READ_SHARE_SETTING, REGISTER_COUNT_SETTING, ...LARGE_VALUE_SETTINGS],
   effects: registerEffects,
   finalReadsFor: finalRead,
   markerWrite: writeRegisterMarker,

@@ -4,7 +4,7 @@ import type { Workload } from '../src/contracts/workload.ts';
 import { mixByWeight } from './generator/mix.ts';
 import {
   KEY_COUNT_SETTING,
-  LARGE_SHARE_SETTING,
+  LARGE_VALUE_SETTINGS,
   makeIndependentKeyGenerator,
   READ_SHARE_SETTING,
 } from './keys.ts';
@@ -29,7 +29,7 @@ function makeDeleteWorkload(
     model: 'kv',
     functions: ['get', 'put', 'delete'],
     mutations: ['put', 'delete'],
-    settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING, LARGE_SHARE_SETTING],
+    settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING, ...LARGE_VALUE_SETTINGS],
     effects: makeRegisterEffectsExtractor({ read: 'get', write: 'put' }),
     finalReadsFor,
     // A deleted marker key stays deleted until the final reads, which expose its return.

@@ -4,7 +4,7 @@ import { limitOperations } from './generator/base.ts';
 import { mixReadsAndChanges } from './generator/mix.ts';
 import {
   KEY_COUNT_SETTING,
-  LARGE_SHARE_SETTING,
+  LARGE_VALUE_SETTINGS,
   makeIndependentKeyGenerator,
   READ_SHARE_SETTING,
 } from './keys.ts';
@@ -42,7 +42,7 @@ export function makeGrowOnlyWorkload({ put, read, ...named }: GrowOnlyWorkloadSp
       READ_SHARE_SETTING,
       KEY_COUNT_SETTING,
       COLLECTION_SIZE_SETTING,
-      ...(read === 'read' ? [LARGE_SHARE_SETTING] : []),
+      ...(read === 'read' ? LARGE_VALUE_SETTINGS : []),
     ],
     effects({ f, value }, ok) {
       if (f !== 'read' && f !== 'watch') return [{ type: 'wrote', value }];

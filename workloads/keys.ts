@@ -30,7 +30,7 @@ export const KEY_COUNT_SETTING: WorkloadSetting = {
   isWhole: true,
 };
 
-export { LARGE_SHARE_SETTING } from '../src/contracts/workload.ts';
+export { LARGE_VALUE_SETTINGS } from '../src/contracts/workload.ts';
 
 /** The options of a workload on independent objects, each of which is one key. */
 export interface KeyedWorkloadOptions {

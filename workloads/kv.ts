@@ -11,7 +11,7 @@ import { mixByWeight, type WeightedOperation } from './generator/mix.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import {
   KEY_COUNT_SETTING,
-  LARGE_SHARE_SETTING,
+  LARGE_VALUE_SETTINGS,
   makeIndependentKeyGenerator,
   READ_SHARE_SETTING,
 } from './keys.ts';
@@ -52,7 +52,12 @@ export const kv: Workload = {
   model: 'kv',
   functions: ['get', 'put', 'delete', 'cas', 'append'],
   mutations: ['put', 'delete', 'cas', 'append'],
-  settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING, APPEND_KEY_SHARE_SETTING, LARGE_SHARE_SETTING],
+  settings: [
+    READ_SHARE_SETTING,
+    KEY_COUNT_SETTING,
+    APPEND_KEY_SHARE_SETTING,
+    ...LARGE_VALUE_SETTINGS,
+  ],
   // The value after an append is unknown, and a read cannot identify which delete it saw.
   effects: makeRegisterEffectsExtractor({ read: 'get', write: 'put' }),
   finalReadsFor: (key) => [getInvocation(key)],

@@ -8,7 +8,7 @@ import type {
 import { invokeInstruction } from './generator/base.ts';
 import { mixByWeight } from './generator/mix.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
-import { KEY_COUNT_SETTING, LARGE_SHARE_SETTING, makeIndependentKeyGenerator } from './keys.ts';
+import { KEY_COUNT_SETTING, LARGE_VALUE_SETTINGS, makeIndependentKeyGenerator } from './keys.ts';
 import { settingValue } from './settings.ts';
 
 /** The number of queues that are drained at the end, through every node. */
@@ -39,7 +39,7 @@ export const queue: Workload = {
   model: 'queue',
   functions: ['enqueue', 'dequeue'],
   mutations: ['enqueue', 'dequeue'],
-  settings: [ENQUEUE_SHARE_SETTING, KEY_COUNT_SETTING, LARGE_SHARE_SETTING],
+  settings: [ENQUEUE_SHARE_SETTING, KEY_COUNT_SETTING, ...LARGE_VALUE_SETTINGS],
   effects({ f, value }, ok) {
     if (f === 'enqueue') return [{ type: 'wrote', value }];
     return ok.value === null ? [] : [{ type: 'read', value: ok.value }];

@@ -6,7 +6,7 @@ import { defined } from '../src/lib/assert.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
 import {
   KEY_COUNT_SETTING,
-  LARGE_SHARE_SETTING,
+  LARGE_VALUE_SETTINGS,
   makeIndependentKeyGenerator,
   READ_SHARE_SETTING,
 } from './keys.ts';
@@ -33,7 +33,7 @@ export const register: Workload = {
   functions: ['read', 'write', 'cas'],
   mutations: ['write', 'cas', 'delete'],
   testsAbsentKeys: true,
-  settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING, LARGE_SHARE_SETTING],
+  settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING, ...LARGE_VALUE_SETTINGS],
   effects: registerEffects,
   finalReadsFor: finalRead,
   markerWrite: writeRegisterMarker,

@@ -1,7 +1,7 @@
 import type { Json } from '../checker/index.ts';
 import type { Workload, WorkloadOptions, WorkloadSetting } from '../src/contracts/workload.ts';
 import type { SeededRandomGenerator } from '../src/lib/prng.ts';
-import { KEY_COUNT_SETTING, LARGE_SHARE_SETTING, READ_SHARE_SETTING } from './keys.ts';
+import { KEY_COUNT_SETTING, LARGE_VALUE_SETTINGS, READ_SHARE_SETTING } from './keys.ts';
 import { ValueGenerator } from './register-keys.ts';
 import {
   TXNS_PER_GROUP_SETTING,
@@ -40,7 +40,7 @@ export const txn: Workload = makeKeyGroupWorkload({
     KEY_COUNT_SETTING,
     KEYS_PER_GROUP_SETTING,
     TXNS_PER_GROUP_SETTING,
-    LARGE_SHARE_SETTING,
+    ...LARGE_VALUE_SETTINGS,
   ],
   size: KEYS_PER_GROUP_SETTING,
   effectValue: (_letter, value) => value,

@@ -40,7 +40,12 @@ export async function withRoleLinks(
   const owned = opening.move();
   return extendCluster(cluster, {
     ...(between && {
-      links: createRoleLinkControl(between, clients, roles, proxiesClients ? CLIENTS_END : undefined),
+      links: createRoleLinkControl(
+        between,
+        clients,
+        roles,
+        proxiesClients ? CLIENTS_END : undefined,
+      ),
     }),
     ...(proxiesClients && {
       clients: createClientControl(clients),

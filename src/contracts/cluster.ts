@@ -1,6 +1,7 @@
 import type { Json } from '../../checker/index.ts';
 import type {
-  ClientControl, ClockControl,
+  ClientControl,
+  ClockControl,
   ResourceControl,
   RestartControl,
   NodeVersionSelector,

@@ -74,7 +74,10 @@ export interface PlannedFault {
    * store has recovered. A round that starts late keeps the distances between its faults.
    */
   readonly round?: number;
-  /** The fault is skipped if its round would start later than this, and the run can still pass. */
+  /**
+   * The fault is skipped if its round would start later than this, and the run can still pass. In the
+   * first round, which is never late, the limit applies to an optional fault itself.
+   */
   readonly latestNs?: number;
   /** For a fault with a lane: the run can pass even if no fault of its kind has an effect. */
   readonly isOptional?: boolean;
@@ -100,6 +103,8 @@ export interface PlannedFault {
   readonly testedPoints?: readonly string[];
   /** For such a shape: how long it first waits for a site that the load alone does not reach, while another fault provokes one. */
   readonly provocationNs?: number;
+  /** For such a shape: how long it waits for a rare or new site that no fault has tested. By default, a few seconds. */
+  readonly siteWaitNs?: number;
   /** For such a shape. By default, the heal restarts the victims undisturbed. */
   readonly recovery?: RecoveryCrashes;
 }

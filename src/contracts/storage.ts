@@ -158,6 +158,8 @@ export interface StorageUsage {
   readonly sites: readonly SiteUsage[];
   /** The nodes that have changed a file since the load began. */
   readonly activeNodes: readonly string[];
+  /** Whether the running nodes have never replaced, shortened, removed or rewritten a file. Absent in old runs. */
+  readonly hasOnlyGrown?: boolean;
   /** The files with changes that Gong cannot see or undo. */
   readonly unobservedFiles: readonly string[];
   /** Those files, and the files with data that became durable without a sync. Absent in old runs. */
@@ -179,6 +181,8 @@ export interface SiteFaultRequest {
   readonly isInRecovery?: boolean;
   /** See `PlannedFault.provocationNs`. */
   readonly provocationNs?: number | undefined;
+  /** See `PlannedFault.siteWaitNs`. */
+  readonly siteWaitNs?: number | undefined;
   readonly recovery?: RecoveryCrashes | undefined;
   /** For a power failure: whether a random part of the unsynced changes survives. */
   readonly tears?: boolean;

@@ -77,6 +77,18 @@ export const LARGE_SHARE_SETTING: WorkloadSetting = {
   isOptIn: true,
 };
 
+export const FILL_SETTING: WorkloadSetting = {
+  name: 'fillMiB',
+  what: 'the mebibytes to write as large values, one for each key, so that the store checkpoints or compacts',
+  fallback: 0,
+  min: 0,
+  max: 65_536,
+  isWhole: true,
+  isOptIn: true,
+};
+
+export const LARGE_VALUE_SETTINGS: readonly WorkloadSetting[] = [LARGE_SHARE_SETTING, FILL_SETTING];
+
 /** The role of an operation that starts together with another. Both should use the same key. */
 export interface PairRole {
   /** Whether both should be changes that compete, such as two CAS that expect the current value. */

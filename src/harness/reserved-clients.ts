@@ -1,4 +1,4 @@
-import type { Invocation } from '../contracts/client.ts';
+import type { Completion, Invocation } from '../contracts/client.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Workload } from '../contracts/workload.ts';
 import { defined } from '../lib/assert.ts';
@@ -11,6 +11,7 @@ import { LogicalClient } from './interpreter/logical-client.ts';
 import type { ClientDependencies } from './interpreter/ports.ts';
 import { isMarkerKey, type MarkerKeys } from './marker-keys.ts';
 import { OldKeys } from './old-keys.ts';
+import { ReadBack } from './read-back.ts';
 import type { FinishedOperation } from './recorder.ts';
 
 /** The pause of a reserved reader or writer between two operations. */
@@ -40,6 +41,8 @@ export interface ReservedClientOptions extends ClientDependencies {
   readonly isUnderFault: () => boolean;
   /** Whether a fault may have restarted a node. */
   readonly hasRestarted: () => boolean;
+  /** See `NemesisRunner.clusterCrashedNs`. */
+  readonly clusterCrashedNs: () => number;
 }
 
 type Urgency = 'normal' | 'outage' | 'now';
@@ -73,16 +76,22 @@ class ReservedSender {
   }
 
   /** Starts an operation. `isDue` must have returned true. */
-  send(invocation: Invocation, hold: Disposable | undefined, fail: (error: unknown) => void): void {
+  send(
+    invocation: Invocation,
+    hold: Disposable | undefined,
+    fail: (error: unknown) => void,
+    onEnd?: (completion: Completion) => void,
+  ): void {
     const { clock } = this.#options;
     const client = defined(this.#idle.pop(), 'no reserved client is idle');
     this.#sentNs = clock.now();
     const pending: Promise<void> = client
       .perform(invocation)
-      .then(() => {
+      .then((completion) => {
         hold?.[Symbol.dispose]();
         this.#idle.push(client);
         this.#endedNs = clock.now();
+        onEnd?.(completion);
       })
       .catch(fail)
       .finally(() => this.#pending.delete(pending));
@@ -103,7 +112,8 @@ class ReservedSender {
  *
  * The writers write marker keys. Under a fault, the readers request the key of the latest write that
  * a connected node acknowledged, which an isolated node has not seen. After a restart, they also
- * request old marker keys, because replication may repair a node before the final reads.
+ * request old marker keys, because replication may repair a node before the final reads. After a crash
+ * of all nodes, they first request the keys of the last writes.
  */
 export class ReservedClients {
   readonly #options: ReservedClientOptions;
@@ -113,6 +123,8 @@ export class ReservedClients {
   /** The latest written key, which stays open for the readers. */
   #latest: { readonly key: string; readonly hold: Disposable } | undefined;
   readonly #old: OldKeys;
+  /** Undefined if no operation leaves a key unchanged. */
+  readonly #readBack: ReadBack | undefined;
   /** The readers whose next request is for an old key. */
   readonly #atOldKey = new Set<ReservedSender>();
   #acknowledgedNs = -Infinity;
@@ -139,8 +151,15 @@ export class ReservedClients {
         return new ReservedSender(options, clients);
       });
     this.#old = new OldKeys(options.keys);
+    const canRead = this.#findRead('k0') !== undefined;
+    this.#readBack = canRead ? new ReadBack(options.keys, options.clusterCrashedNs) : undefined;
     this.#readers = createSenders(0);
     this.#writers = createSenders(nodes);
+  }
+
+  /** Whether the last writes before a crash of all nodes have yet to be read. */
+  get isReadingBack(): boolean {
+    return this.#isRunning && this.#readBack?.isPending === true;
   }
 
   /** Must be called while the write still holds its key open. */
@@ -158,6 +177,8 @@ export class ReservedClients {
     this.#latest?.hold[Symbol.dispose]();
     this.#latest = { key, hold };
     if (isMarkerKey(key)) this.#old.add(key);
+    this.#readBack?.recordWrite(key, write.invokedNs);
+    this.#readLastWrites();
     // The lease of a deposed leader may end a moment after its successor's first write.
     if (isAfterOutage && isUnderFault()) this.#read('now');
   }
@@ -176,6 +197,7 @@ export class ReservedClients {
         const isOutage = clock.now() - this.#acknowledgedNs >= OUTAGE_NS_MIN;
         const urgency = current !== lastLeader ? 'now' : isOutage ? 'outage' : 'normal';
         lastLeader = current;
+        this.#readLastWrites();
         if (isUnderFault()) {
           this.#read(urgency);
           for (const writer of this.#writers) this.#write(writer, urgency);
@@ -185,13 +207,14 @@ export class ReservedClients {
       this.#isRunning = false;
       this.#latest?.hold[Symbol.dispose]();
       this.#old[Symbol.dispose]();
+      this.#readBack?.[Symbol.dispose]();
       await awaitAllSettled([...this.#readers, ...this.#writers].map((one) => one.close()));
     }
     if (this.#failed.signal.aborted) throw this.#failed.signal.reason;
   }
 
   #read(urgency: Urgency): void {
-    const { workload, keys, router, hasRestarted } = this.#options;
+    const { keys, router, hasRestarted } = this.#options;
     const latest = this.#latest?.key;
     if (latest === undefined || router.isPaused) return;
     const readsOldKeys = hasRestarted() && urgency === 'normal' && !this.#old.isEmpty;
@@ -201,10 +224,30 @@ export class ReservedClients {
       const isAtOldKey = this.#atOldKey.delete(reader);
       if (!isAtOldKey) this.#atOldKey.add(reader);
       const key = (readsOldKeys && isAtOldKey ? this.#old.next() : undefined) ?? latest;
-      // A queue or a lock has no operation that leaves it unchanged.
-      const read = workload.finalReadsFor(key).find(({ f }) => !workload.mutations.includes(f));
+      const read = this.#findRead(key);
       if (read !== undefined) reader.send(read, keys.holdKey(key), this.#fail);
     }
+  }
+
+  /** A failed read is repeated at the next poll or write, so that a node that is down gets few. */
+  #readLastWrites(): void {
+    const { keys, router } = this.#options;
+    if (!this.isReadingBack || router.isPaused) return;
+    for (const reader of this.#readers) {
+      const key = reader.isDue('now') ? this.#readBack?.take() : undefined;
+      const read = key === undefined ? undefined : this.#findRead(key);
+      if (key === undefined || read === undefined) continue;
+      reader.send(read, keys.holdKey(key), this.#fail, ({ type }) => {
+        this.#readBack?.recordRead(key, type === 'ok');
+        if (type === 'ok') this.#readLastWrites();
+      });
+    }
+  }
+
+  /** A queue or a lock has no operation that leaves it unchanged. */
+  #findRead(key: string): Invocation | undefined {
+    const { workload } = this.#options;
+    return workload.finalReadsFor(key).find(({ f }) => !workload.mutations.includes(f));
   }
 
   #writeShare(): void {

@@ -84,7 +84,8 @@ export function describeIgnoredMembers(promise: ConsistencyPromise): readonly st
 
 /** Returns why a target cannot declare a fault of this name, or undefined if it can. */
 export function findDeclaredNameProblem(name: string): string | undefined {
-  if (nemeses.has(name) && !REPLACEABLE_KINDS.has(name)) return `${name} is a built-in kind of fault`;
+  if (nemeses.has(name) && !REPLACEABLE_KINDS.has(name))
+    return `${name} is a built-in kind of fault`;
   if (isFaultEffect(name)) return `${name} is an effect of faults`;
   if (name === 'none') return '--nemesis none selects no fault';
   return /^[a-zA-Z][\w-]{0,39}$/.test(name)

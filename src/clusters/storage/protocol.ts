@@ -67,7 +67,7 @@ export interface NodeFileUsage {
   readonly wasInterrupted: boolean;
 }
 
-export interface WatcherUsage extends Pick<StorageUsage, 'sites' | 'activeNodes'> {
+export interface WatcherUsage extends Pick<StorageUsage, 'sites' | 'activeNodes' | 'hasOnlyGrown'> {
   readonly nodes: readonly NodeFileUsage[];
 }
 

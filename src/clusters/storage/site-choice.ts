@@ -84,6 +84,7 @@ export class SiteChooser {
   listStages(request: SiteFaultRequest, sites: readonly SiteUsage[]): readonly TrapStage[] {
     const { action, point, random, provocationNs, isInRecovery = false } = request;
     this.#addTested(request.tested);
+    const atLeast = (ms: number): number => Math.max(ms, (request.siteWaitNs ?? 0) / MILLISECOND);
     const error = action === 'kill' || action === 'power' ? undefined : action;
     // The moment before an operation is nearly that after the previous one, unless data is lost.
     const crashMoments =
@@ -96,7 +97,9 @@ export class SiteChooser {
       skipped: [avoided, ...skipped].flat(),
     });
     if (point !== undefined)
-      return [{ trap: { error, only: point, moments, skipped: [] }, waitMs: WAIT_MS.named }];
+      return [
+        { trap: { error, only: point, moments, skipped: [] }, waitMs: atLeast(WAIT_MS.named) },
+      ];
     const fallback = { trap: { error, moments, skipped: [] }, waitMs: WAIT_MS.any };
     const tested = [...this.#tested];
     if (isInRecovery) {
@@ -130,7 +133,7 @@ export class SiteChooser {
     const waitFor = (trap: Trap, wanted: readonly SiteUsage[], waitMs: number, unknown = false) => {
       const names = [...wanted.map(({ site }) => site), ...(unknown ? [UNKNOWN_SITES] : [])];
       const awaited = names.filter((site) => !this.#missed.has(site));
-      return awaited.length === 0 ? [] : [{ trap, waitMs, awaited }];
+      return awaited.length === 0 ? [] : [{ trap, waitMs: atLeast(waitMs), awaited }];
     };
     const common = listPoints(sites.filter(({ count }) => count >= COMMON_COUNT_MIN));
     const provoked =

@@ -16,6 +16,7 @@ import { RunningNameChange, waitUntilStopped } from './call-completion.ts';
 import { decodeCall, isInspection, usesFileNames } from './decode.ts';
 import { canBeShort, canFailWith, countFittingBytes, usesReservedBlocks } from './disk-errors.ts';
 import { type FileEvent, isInside, isSiteOperation, relativeName } from './file-event.ts';
+import { SpaceReclaimWatch } from './growth.ts';
 import { InterruptionWatch } from './interruptions.ts';
 import {
   canWriteAsThread,
@@ -50,6 +51,7 @@ interface ProcessTree {
   state: 'running' | 'frozen' | 'dead';
   readonly held: PendingCall[];
   readonly interruptions: InterruptionWatch;
+  readonly space: SpaceReclaimWatch;
 }
 
 /** A trap that the victims of one fault share, so that they all stop at the same point. */
@@ -96,6 +98,7 @@ export class WatchedNode {
   readonly node: NodeId;
   /** Whether the node has changed a file since the load began. */
   isActive = false;
+  hasReclaimedSpace = false;
   trap: SharedTrap | undefined;
   readonly #root: string;
   readonly #catalog: SiteCatalog;
@@ -168,6 +171,7 @@ export class WatchedNode {
       state: 'running',
       held: [],
       interruptions: new InterruptionWatch(),
+      space: new SpaceReclaimWatch(),
     });
     this.#fullFile = undefined;
   }
@@ -301,6 +305,7 @@ export class WatchedNode {
     const operation = `${event.op} ${name}`;
     if (this.#isUnderLoad) this.#catalog.count(site, tree.isFirst);
     this.isActive ||= this.#isUnderLoad;
+    this.hasReclaimedSpace ||= this.#isUnderLoad && tree.space.reclaims(event);
     const { trap } = this;
     const point = trap?.match(site, event);
     if (point !== undefined) {

@@ -68,6 +68,7 @@ function readUsage(): WatcherUsage {
   return {
     sites: catalog.sites,
     activeNodes: all.filter(({ isActive }) => isActive).map(({ node }) => node),
+    hasOnlyGrown: !all.some(({ hasReclaimedSpace }) => hasReclaimedSpace),
     nodes: all.map(({ usage }) => usage),
   };
 }

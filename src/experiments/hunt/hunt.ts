@@ -28,6 +28,7 @@ import { createHuntDirectory, locateReplay, writeReplayFile } from './save.ts';
 import { judgeScenarios, PassedTrials } from './tested.ts';
 import { describeTrialLoad, listTrialLoads } from './text.ts';
 import { runTrial, type Trial, type TrialResult } from './trial.ts';
+import { DISCONNECT_TRIALS } from './trial-kinds.ts';
 import { TrialSource, type TrialSourceOptions } from './trial-source.ts';
 import { hasNoFaults, isReduced, RecurredRuns } from './recurred-runs.ts';
 import { HuntEvidence } from './evidence.ts';
@@ -293,7 +294,7 @@ class Hunt {
     signal: AbortSignal,
     kind?: FailureKind,
   ): Promise<{ result: TrialResult; directory: string }> {
-    const { run = runTrial, defect, resultsDir, suite } = this.#request;
+    const { run = runTrial, defect, resultsDir, suite, space } = this.#request;
     const directory = path.join(this.#scratch, String(++this.#started));
     this.#runningMax = Math.max(this.#runningMax, ++this.#running);
     const result = await run(trial, { directory, defect, kind }, signal);
@@ -315,6 +316,10 @@ class Hunt {
     const isRefused = code === DATA_LOSS_ERROR_CODE || code === FULL_STORE_ERROR_CODE;
     const isTransient =
       hasWorked && !isRefused && result.hasFailedToStart === true && result.exit === EXIT.usage;
+    // A client may derive other addresses from its URL, and so fail only behind a proxy.
+    const isProxied = trial.kind === DISCONNECT_TRIALS.name && space.nemesis === undefined;
+    if (isProxied && !isRefused && result.exit === EXIT.usage)
+      return { result: { ...result, exit: EXIT.provedNothing }, directory };
     return { result: isTransient ? { ...result, exit: EXIT.infrastructure } : result, directory };
   }
 

@@ -4,7 +4,6 @@ import { wasFaultInjected } from '../../analysis/anomalies/excuses.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 import { nameNodes } from '../../clusters/launch-request.ts';
 import { listReplaceableNodes } from '../../harness/faults/goal.ts';
-import { defined } from '../../lib/assert.ts';
 import { assignRoles, listBackendRoles, selectServingNodes } from '../../lib/roles.ts';
 import { hasFixedPrimary } from '../../plan/faults/audit-plan.ts';
 import type { HuntScenario, ScenarioMeans } from './scenarios/scenario.ts';
@@ -83,10 +82,11 @@ export function findScenarioObstacle(
   options: MeansOptions,
   failsOver?: boolean,
 ): string | undefined {
-  const cluster = defined(options.space.clusters[0], 'no cluster');
-  const means = describeMeans(cluster, options, failsOver, options.space.workloads.flat());
-  const missing = scenario.findMissingMeans(means);
-  if (missing !== undefined) return `needs ${missing}`;
+  const { clusters, workloads } = options.space;
+  const missing = clusters.map((cluster) =>
+    scenario.findMissingMeans(describeMeans(cluster, options, failsOver, workloads.flat())),
+  );
+  if (!missing.includes(undefined)) return `needs ${missing[0]}`;
   return options.faultDuration && 'omit --fault-duration';
 }
 

@@ -3,6 +3,7 @@ import type { OmittedRequest } from '../../contracts/absent-keys.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { AuditOmission } from '../../results/audit.ts';
 import type { FindingDiagnosis } from '../../results/diagnosis.ts';
+import type { StorageUsage } from '../../contracts/storage.ts';
 import type { SiteCoverage } from '../../results/storage-coverage.ts';
 import type { TurnRecord } from './turn-record.ts';
 import type { Reproduction } from './shrink.ts';
@@ -170,7 +171,7 @@ export interface HuntResult extends OverallOutcome {
   /** The requests on absent keys that every passed trial with such tests has omitted. Absent in older results. */
   readonly omittedRequests?: readonly OmittedRequest[];
   /** The sites of the passed trials; null if none ran under the system call filter. */
-  readonly storage?: (SiteCoverage & { readonly unobservedFiles: readonly string[] }) | null;
+  readonly storage?: (SiteCoverage & Pick<StorageUsage, 'unobservedFiles' | 'hasOnlyGrown'>) | null;
   /** The lines in the logs of the passed trials that match each of the target's `huntLogPatterns`. */
   readonly logLines?: Readonly<Record<string, number>>;
   /** The record from which `--continue` starts. Absent in older results. */

@@ -113,7 +113,8 @@ export function drawScenarioRound(
   { context, random }: RoundRequest,
   { turn, isPlain }: { readonly turn: number; readonly isPlain: boolean },
 ): Round | undefined {
-  const endNs = Math.min(context.limits.endNs, scale(SCENARIO_LENGTH, context));
+  const mostNs = scenario.fillsTrial ? Infinity : scale(SCENARIO_LENGTH, context);
+  const endNs = Math.min(context.limits.endNs, mostNs);
   const limits = { ...context.limits, endNs };
   const schedule = new ScenarioSchedule({ ...context, limits, turn }, random);
   const drawn = finishRound(schedule, scenario.draw(schedule));

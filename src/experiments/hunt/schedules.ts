@@ -38,8 +38,9 @@ export const isClockStep: FaultPredicate = ({ effects }) => effects.includes('st
 /** Noise has the effects of both a reset and a delay, but only on single connections. */
 export const isNoise: FaultPredicate = ({ effects }) =>
   effects.includes('resets-connections') && effects.includes('adds-latency');
+export const isDisconnect: FaultPredicate = ({ requires }) => requires === 'clients';
 export const isReset: FaultPredicate = (fault) =>
-  fault.effects.includes('resets-connections') && !isNoise(fault);
+  fault.effects.includes('resets-connections') && !isNoise(fault) && !isDisconnect(fault);
 export const isDelay: FaultPredicate = (fault) =>
   fault.effects.includes('adds-latency') && !isNoise(fault);
 

@@ -30,6 +30,8 @@ import { listRounds } from './trial-rounds.ts';
 import { findScenarioObstacle } from './means.ts';
 import { describeOmittedWorkloads, listUndrawnFaults } from './untested.ts';
 import { countInjectedFaults } from './coverage.ts';
+import { filledStore } from './scenarios/crash-series.ts';
+import { readFillMiB } from './trial-settings.ts';
 import { LARGE_SHARE_SETTING } from '../../contracts/workload.ts';
 import { takesStrings } from '../../targets/large-values/sender.ts';
 import { describeRoundTrips } from '../../plan/flags/round-trips.ts';
@@ -56,6 +58,7 @@ export function describeHuntPlan(
   const { target, defect } = space.base.system;
   const choices = space.workloads.flat();
   const workloads = choices.map(({ workload }) => workload);
+  const fillMiB = readFillMiB(space);
   const omitsLargeValues =
     space.base.system.clusterKind.startsNodes &&
     !takesStrings(target, workloads) &&
@@ -92,6 +95,9 @@ export function describeHuntPlan(
     ...describeOmittedWorkloads(space).map((line) => `  omitted   workload ${line}`),
     ...(omitsLargeValues
       ? ['  omitted   large values: declare valueBytesMax if the store takes strings']
+      : []),
+    ...(scenarios.includes(filledStore) && !omitsLargeValues && fillMiB > 0
+      ? [`  fill      up to ${fillMiB} MiB in one trial (--set workload.fillMiB)`]
       : []),
     ...(scenarios.length === 0
       ? []

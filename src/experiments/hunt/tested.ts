@@ -77,6 +77,7 @@ export class PassedTrials {
   readonly #unobservedFiles = new Set<string>();
   readonly #omissions = new Map<string, AuditOmission>();
   #effectiveFaults = 0;
+  #hasOnlyGrown = true;
   /** Undefined until a trial has tested absent keys. */
   #omittedRequests: readonly OmittedRequest[] | undefined;
 
@@ -94,6 +95,7 @@ export class PassedTrials {
     }
     const sites = record && readRunSites(record);
     if (sites !== undefined) this.#sites.push(sites);
+    this.#hasOnlyGrown &&= record?.storage?.hasOnlyGrown !== false;
     for (const file of record?.storage?.unobservedFiles ?? []) this.#unobservedFiles.add(file);
     const { rounds = [], omitted = [] } = record?.audit ?? {};
     const hasRound = (isWanted: (round: AuditRound) => boolean): number =>
@@ -191,7 +193,11 @@ export class PassedTrials {
     const storage =
       this.#sites.length === 0
         ? null
-        : { ...measureSiteCoverage(this.#sites), unobservedFiles: [...this.#unobservedFiles] };
+        : {
+            ...measureSiteCoverage(this.#sites),
+            unobservedFiles: [...this.#unobservedFiles],
+            hasOnlyGrown: this.#hasOnlyGrown && this.#sites.some(({ sites }) => sites.length > 0),
+          };
     return {
       workloads: this.#workloads,
       faults: this.#faults,

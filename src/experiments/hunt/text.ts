@@ -200,6 +200,11 @@ function listDepthRows(result: HuntResult, itemsMax: number): NoteRows {
       ? [
           describeSiteCoverage(storage),
           ...(untested.length === 0 ? [] : [`not tested: ${joinNames(untested, itemsMax)}`]),
+          ...(storage.hasOnlyGrown === true
+            ? [
+                'no checkpoint or compaction seen: the files only grew; lower their thresholds in huntSettings',
+              ]
+            : []),
           ...describeUnobservedFiles(storage.unobservedFiles),
         ]
       : [],

@@ -13,6 +13,8 @@ import {
   type RoundRequest,
   scenarioKey,
 } from './rounds.ts';
+import { clientDisconnects } from './scenarios/client-disconnects.ts';
+import { crashLoop, filledStore } from './scenarios/crash-series.ts';
 import { restartAfterStep } from './scenarios/clock-step.ts';
 import { deposedLeader } from './scenarios/deposed-leader.ts';
 import { directedCuts } from './scenarios/directed-cuts.ts';
@@ -24,7 +26,7 @@ import { readingFrontend } from './scenarios/reading-frontend.ts';
 import type { HuntScenario, ScenarioMeans } from './scenarios/scenario.ts';
 import { pausedInstance, serverOutage } from './scenarios/service.ts';
 import { crashPoints, diskErrors, powerFailures } from './scenarios/storage.ts';
-import { type FaultPredicate, needsFilter } from './schedules.ts';
+import { type FaultPredicate, isDisconnect, needsFilter } from './schedules.ts';
 import type { TurnKey, Turns } from './turns.ts';
 
 export const QUICK: number = Infinity;
@@ -41,6 +43,8 @@ export interface HuntState {
   /** The usable scenarios, in the order of their first turns. */
   readonly scenarios: readonly HuntScenario[];
   readonly isSingleNode: boolean;
+  /** Whether the search has lasted for `LATE_NS`. */
+  readonly isLate: boolean;
   readonly readModes: readonly string[];
   readonly workloads: readonly string[];
   readonly hasUntestedSites: boolean;
@@ -57,7 +61,7 @@ export interface TrialKind {
   /** Whether the trial has one node, although the store normally has several. No replica then hides a loss. */
   readonly isSingleNode?: boolean;
   /** See `WorkloadRequest.purpose`. For `transactions`, a workload that writes several keys leads the mix. */
-  readonly purpose: 'writes' | 'commits' | 'reads' | 'contention' | 'transactions' | 'any';
+  readonly purpose: 'writes' | 'commits' | 'reads' | 'fill' | 'contention' | 'transactions' | 'any';
   /** Whether the trial runs storage faults. These kinds share one `TimeAllowance`. */
   readonly isStorage?: true;
   /** Whether the first trial omits the faults that may repair data. The later ones alternate. */
@@ -79,10 +83,19 @@ export const contentionKey = (workload: string): TurnKey => ['variants', `conten
 
 const isStorage = (one: HuntScenario): boolean => one === crashPoints || one === powerFailures;
 const isDisk = (one: HuntScenario): boolean => one === diskErrors;
-const isWriting = (one: HuntScenario): boolean => one.load === 'writes' && !isStorage(one);
-const isOnLinks = (one: HuntScenario): boolean => one === noisyConnections || one === directedCuts;
+const WITH_OWN_TRIALS: ReadonlySet<HuntScenario> = new Set([
+  noisyConnections,
+  directedCuts,
+  readingFrontend,
+  clientDisconnects,
+  crashLoop,
+  filledStore,
+]);
+const hasOwnTrials = (one: HuntScenario): boolean => WITH_OWN_TRIALS.has(one);
+const isWriting = (one: HuntScenario): boolean =>
+  one.load === 'writes' && !isStorage(one) && !hasOwnTrials(one);
 const isOther = (one: HuntScenario): boolean =>
-  one !== readingFrontend && ![isStorage, isDisk, isWriting, isOnLinks].some((is) => is(one));
+  ![isStorage, isDisk, isWriting, hasOwnTrials].some((is) => is(one));
 
 function hasUntried(state: HuntState, isOwn: (one: HuntScenario) => boolean): boolean {
   return state.scenarios.some(
@@ -92,8 +105,11 @@ function hasUntried(state: HuntState, isOwn: (one: HuntScenario) => boolean): bo
 
 /** Whether a scenario still waits for its first turn. Most aim at a leader, and then go before all else. */
 export function prefersScenarios(state: HuntState): boolean {
-  return state.means.hasLeader && hasUntried(state, (one) => !isOnLinks(one));
+  return state.means.hasLeader && hasUntried(state, (one) => !hasOwnTrials(one));
 }
+
+/** A pause of the only node tests little, so its time goes to crashes. */
+const crashesAlone = ({ scenarios }: HuntState): boolean => scenarios.includes(crashLoop);
 
 const deposedLeaders: TrialKind = {
   name: 'quick-failover',
@@ -142,7 +158,10 @@ function defineQuickKind(name: string, isOwn: FaultPredicate): TrialKind {
   };
 }
 
-const onceWithoutFilter = defineQuickKind('quick-faults', (fault) => !needsFilter(fault));
+const onceWithoutFilter = defineQuickKind(
+  'quick-faults',
+  (fault) => !needsFilter(fault) && !isDisconnect(fault),
+);
 const quickFaults: TrialKind = {
   ...onceWithoutFilter,
   draw(request, state) {
@@ -154,6 +173,7 @@ const quickFaults: TrialKind = {
       ? drawScenarioRound(longOutage, request, { turn: 0, isPlain: true })
       : undefined;
     const rounds = outage && outage.isExact === once[0]?.isExact ? [...once, outage] : once;
+    if (crashesAlone(state)) return rounds;
     const filler = prefersScenarios(state) || isTiered ? scenarioTrials : DENSE_TRIALS;
     const others = { ...state, scenarios: state.scenarios.filter((one) => one !== longOutage) };
     return fillTrial(rounds, request, FILLED_NS, (rest) => filler.draw(rest, others));
@@ -233,7 +253,7 @@ const scenarioTrials = defineScenarioKind(
     share(state) {
       const { hasLeader, isTiered } = state.means;
       if (isTiered && hasUntried(state, (one) => TIER_SCENARIOS.includes(one))) return 60;
-      return (hasUntried(state, isOther) ? 2 : 1) * (hasLeader ? 25 : 14);
+      return (hasUntried(state, isOther) ? 2 : 1) * (hasLeader ? 25 : crashesAlone(state) ? 2 : 14);
     },
   },
   isOther,
@@ -287,11 +307,48 @@ const cutTrials = defineLinkKind(
   { first: 30, later: 8, withTiers: 30 },
 );
 
+/** Not every client works through a proxy, so the disconnects never share a trial. */
+export const DISCONNECT_TRIALS: TrialKind = defineScenarioKind(
+  {
+    name: 'disconnects',
+    lengthNs: 9 * SECOND,
+    purpose: 'any',
+    share: (state) => (hasHadTrial(state, 'disconnects') ? 6 : QUICK),
+  },
+  (one) => one === clientDisconnects,
+);
+
+const crashTrials = defineScenarioKind(
+  {
+    name: 'crashes',
+    lengthNs: 20 * SECOND,
+    purpose: 'writes',
+    share: (state) => (hasHadTrial(state, 'crashes') ? 70 : QUICK),
+  },
+  (one) => one === crashLoop,
+);
+
+/** Large values slow a cluster down, and its other trials find more in the first minutes. */
+const fillTrials = defineScenarioKind(
+  {
+    name: 'fill',
+    lengthNs: 30 * SECOND,
+    purpose: 'fill',
+    isStorage: true,
+    share(state) {
+      if (state.means.nodes > 1) return state.isLate ? (hasHadTrial(state, 'fill') ? 5 : 40) : 0;
+      return !hasHadTrial(state, 'fill') ? QUICK : state.hasUntestedSites ? 40 : 15;
+    },
+  },
+  (one) => one === filledStore,
+);
+
 export const DENSE_TRIALS: TrialKind = {
   name: 'dense',
   lengthNs: 24 * SECOND,
   purpose: 'any',
-  share: (state) => (prefersScenarios(state) ? 6 : state.means.isTiered ? 30 : 45),
+  share: (state) =>
+    prefersScenarios(state) || crashesAlone(state) ? 6 : state.means.isTiered ? 30 : 45,
   findSubject: () => 'dense',
   draw: drawDenseRounds,
 };
@@ -331,15 +388,20 @@ export const TRIAL_KINDS: readonly TrialKind[] = [
   readerTrials,
   cutTrials,
   quickFaults,
+  // Only a single node has these two.
+  crashTrials,
+  fillTrials,
   scenarioTrials,
   diskTrials,
   quickSnapshot,
   STORAGE_TRIALS,
   quickStorage,
+  DISCONNECT_TRIALS,
   writingTrials,
   DENSE_TRIALS,
   contendedTrials,
   onSingleNode(STORAGE_TRIALS, 40),
+  onSingleNode(crashTrials, 20),
   onSingleNode(diskTrials, 8),
   onSingleNode(writingTrials, 8),
   onSingleNode(DENSE_TRIALS, 12),

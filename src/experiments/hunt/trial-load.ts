@@ -19,7 +19,7 @@ const LONG_TIMEOUT_PROBABILITY = { withLeader: 0.35, withoutLeader: 0.75 };
  * With few operations per key, more writes are the last of their key. The check also stays quick
  * when dense faults leave many operations indeterminate.
  */
-const KEY_OPERATIONS = { few: '20', watched: '80', many: '200' };
+const KEY_OPERATIONS = { filled: '6', few: '20', watched: '80', many: '200' };
 /**
  * An open loop keeps writing to both the old and the new leader, and leaves CPU for other trials.
  * At the lower rate, some clients are still free when the first requests time out.
@@ -43,14 +43,15 @@ const CROWDS = {
   readers: { clients: [150], rate: 200 },
 } as const;
 const FEW_WRITERS = 24;
+const FILLING_CLIENTS = 8;
 const CONTENDED_CLIENTS = { least: 24, perWorkload: 8 };
 const SESSIONS_PROBABILITY = 0.5;
 
 /**
  * The first trial has a `closed` loop, whose throughput limits later rates. A `crowd` of patient clients contends for the keys.
- * A `slow-crowd` suits slow links, and `readers` stay free beside slow writers. Among `few-writers`, a write stays unsynced for longer.
+ * A `slow-crowd` suits slow links, and `readers` stay free beside slow writers. Among `few-writers`, a write stays unsynced for longer. To `fill` a store, few clients write many keys.
  */
-type TrialLoad = HuntScenario['load'] | 'closed' | keyof typeof CROWDS | 'few-writers';
+type TrialLoad = HuntScenario['load'] | 'closed' | keyof typeof CROWDS | 'few-writers' | 'fill';
 
 export function drawClientOptions(
   profile: StoreProfile,
@@ -110,6 +111,7 @@ export function drawLoad(
   // Each workload needs two clients.
   const atLeastTwoEach = (count: number): string => String(Math.max(count, 2 * mix.length));
   if (load === 'few-writers') return { concurrency: atLeastTwoEach(FEW_WRITERS) };
+  if (load === 'fill') return { concurrency: atLeastTwoEach(Math.max(FILLING_CLIENTS, nodes)) };
   if (load === 'crowd' || load === 'slow-crowd' || load === 'readers') {
     const crowd = CROWDS[load];
     const concurrency = atLeastTwoEach(Math.min(clients, random.pick<number>(crowd.clients)));
@@ -145,7 +147,9 @@ export function drawKeyOperations(
   load: TrialLoad,
   random: SeededRandomGenerator,
 ): string {
-  const { few, watched, many } = KEY_OPERATIONS;
+  const { filled, few, watched, many } = KEY_OPERATIONS;
+  // Each key gets one large value.
+  if (load === 'fill') return filled;
   // A watch needs a key that its client has seen before.
   const hasWatches = mix.some(({ workload }) => workload.functions.includes('watch'));
   return hasWatches ? watched : load === 'open' ? few : random.pick([few, many]);

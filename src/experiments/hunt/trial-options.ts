@@ -6,7 +6,7 @@ import type { ClusterChoice, SearchSpace } from './space.ts';
 import type { StoreProfile } from './store-profile.ts';
 import type { TransactionMix } from './transaction-mix.ts';
 import { addPatience, chooseContendedLoad, drawKeyOperations, drawLoad } from './trial-load.ts';
-import { drawSettings } from './trial-settings.ts';
+import { drawSettings, readFillMiB } from './trial-settings.ts';
 import { durationForFaults } from './trial.ts';
 import type { TurnKey, Turns } from './turns.ts';
 import { hasMarkers, type WorkloadMix } from './workload-rotation.ts';
@@ -21,7 +21,7 @@ export interface TrialDraft {
   readonly client: ReplayOptions;
   readonly rounds: DrawnRounds;
   /** The first trial has a closed loop and the default settings, because it measures the store. `TransactionMix` explains `commits` and `reads`. */
-  readonly purpose: 'calibration' | 'contention' | 'commits' | 'reads' | 'faults';
+  readonly purpose: 'calibration' | 'contention' | 'commits' | 'reads' | 'fill' | 'faults';
   readonly audit: boolean;
   /** The least time without faults at the end. */
   readonly quietNs: number;
@@ -55,6 +55,7 @@ export function drawTrialOptions(
     calibration: 'closed',
     commits: isCrowd ? 'slow-crowd' : 'few-writers',
     reads: 'readers',
+    fill: 'fill',
     contention: ofRounds,
     faults: ofRounds,
   } as const;
@@ -81,7 +82,8 @@ export function drawTrialOptions(
       : isCrowd || rounds.isWriting
         ? 'conflicts'
         : 'any';
-  const later = isFirst ? undefined : { ...rounds, rate, turns, transactions };
+  const fillMiB = purpose === 'fill' ? Math.floor(readFillMiB(space) / cluster.nodes) : 0;
+  const later = isFirst ? undefined : { ...rounds, rate, turns, transactions, fillMiB };
   const workloads = space.workloads.flat().map(({ workload }) => workload);
   const { set, turns: taken } = drawSettings(mix, given, later, random, workloads);
   const { set: _given, ...fixed } = given;

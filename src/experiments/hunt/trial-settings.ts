@@ -4,12 +4,13 @@ import { splitSetting } from '../../plan/flags/flag-values.ts';
 import { readLocalRelease } from '../../plan/named-version.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
 import type { DrawnRounds } from './round-chain.ts';
-import type { WorkloadChoice } from './space.ts';
+import { crashLoop } from './scenarios/crash-series.ts';
+import type { SearchSpace, WorkloadChoice } from './space.ts';
 import { drawTransactionSettings, type TransactionMix } from './transaction-mix.ts';
 import type { TurnKey, Turns } from './turns.ts';
 import type { WorkloadMix } from './workload-rotation.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
-import type { Workload } from '../../contracts/workload.ts';
+import { FILL_SETTING, type Workload } from '../../contracts/workload.ts';
 import { findLongestRoundTripNs } from '../../contracts/round-trips.ts';
 import { selectSettings } from '../../plan/shared-run.ts';
 import type { SystemUnderTest } from '../../plan/system.ts';
@@ -20,12 +21,17 @@ interface LaterTrial extends DrawnRounds {
   readonly rate: number;
   readonly turns: Turns;
   readonly transactions: TransactionMix;
+  /** The value of `workload.fillMiB`, or 0. */
+  readonly fillMiB: number;
 }
 
 export const WRITING_READ_SHARE = 0.2;
 const READ_SHARES = [0.2, 0.5, 0.9];
 /** At a lower rate for each workload, the highest read share would leave too few writes. */
 const READ_HEAVY_RATE_MIN = 200;
+/** Several times the usual thresholds for a checkpoint or a flush, which range from 4 to 64 MiB. */
+const FILL_MIB = 256;
+const FILL_NAME = `workload.${FILL_SETTING.name}`;
 const OPTIONAL_SETTINGS_PROBABILITY = 0.45;
 /** An election timeout should span ten round trips, and its randomization may double it. */
 const ELECTION_ROUND_TRIPS_MIN = 20;
@@ -33,6 +39,12 @@ const ELECTION_ROUND_TRIPS_MIN = 20;
 /** A workload has had each group of optional settings after two turns. The group `{}` counts its turns. */
 function settingKey({ workload }: WorkloadChoice, group: Settings): TurnKey {
   return ['variants', `${workload.name} ${JSON.stringify(group)}`];
+}
+
+/** Returns the most that one trial writes to fill its nodes. In a hunt, the user's setting applies to these trials only. */
+export function readFillMiB({ base }: SearchSpace): number {
+  const given = base.workloads.flatMap(({ load }) => load.settings?.[FILL_SETTING.name] ?? []);
+  return given[0] ?? FILL_MIB;
 }
 
 /** Running nodes have their own settings. */
@@ -127,7 +139,9 @@ export function drawSettings(
   const readShare = isWriting
     ? WRITING_READ_SHARE
     : random.pick(mostlyReads ? READ_SHARES.slice(-1) : readShares);
-  const [largeShare] = mix.flatMap(
+  // A series of crashes would interrupt every test of a large value.
+  const isInSeries = trial?.rounds?.includes(crashLoop.name) === true;
+  const [largeShare] = (isInSeries ? [] : mix).flatMap(
     (one) => chooseLargeShare({ ...one.system, ...one }, workloads) ?? [],
   );
   const ofWorkloads = {
@@ -144,6 +158,8 @@ export function drawSettings(
     ...[common, ...groups, ofWorkloads].flatMap((group) => Object.entries(group)),
     ...(given.set ?? []).map(splitSetting),
   ]);
+  settings.delete(FILL_NAME);
+  if (largeShare !== undefined && trial?.fillMiB) settings.set(FILL_NAME, String(trial.fillMiB));
   const all = Array.from(settings, ([name, value]) => `${name}=${value}`);
   return {
     set: selectSettings(

@@ -19,7 +19,7 @@ import { drawScenarioRound, type Round, type RoundRequest } from './rounds.ts';
 import { leaseSteps } from './scenarios/clock-step.ts';
 import { listScenarios, orderScenarios } from './scenarios/index.ts';
 import type { ScenarioMeans } from './scenarios/scenario.ts';
-import { DEFAULT_FAULTS_AT_ONCE, faultTimeUnitNs, needsFilter } from './schedules.ts';
+import { DEFAULT_FAULTS_AT_ONCE, faultTimeUnitNs, isDisconnect, needsFilter } from './schedules.ts';
 import { ScheduleSearch } from './search.ts';
 import {
   addTestedPoints,
@@ -35,6 +35,7 @@ import { type Claim, TimeShares } from './time-shares.ts';
 import {
   contentionKey,
   DENSE_TRIALS,
+  DISCONNECT_TRIALS,
   type HuntState,
   LATE_NS,
   modeKey,
@@ -117,6 +118,8 @@ export class TrialSource {
   readonly #filtered = { withSites: 0, withoutSites: 0, unstarted: 0 };
   /** Whether a single node has shown that it cannot serve. */
   #needsPeers = false;
+  /** Whether the clients have shown that they do not work through a proxy. */
+  #bypassesProxy = false;
   #drawn = 0;
 
   constructor(options: TrialSourceOptions) {
@@ -206,7 +209,8 @@ export class TrialSource {
     const standard = defined(space.clusters[0], 'no cluster');
     const single = space.clusters.find(({ nodes }) => nodes === 1 && standard.nodes > 1);
     // The scenarios have their first turns in the default cluster.
-    const isSizeOpen = searchNs > 0 && !prefersScenarios(this.#describeState(standard, false));
+    const isSizeOpen =
+      searchNs > 0 && !prefersScenarios(this.#describeState(standard, false, searchNs));
     const sized = random.pick(space.clusters.filter((one) => one !== single));
     return TRIAL_KINDS.flatMap((kind) => {
       const { name, isSingleNode = false, notBeforeNs = 0 } = kind;
@@ -214,8 +218,8 @@ export class TrialSource {
       const mayVary = isSizeOpen && this.#turns.count(['trials', name]) > 0;
       const chosen = isSingleNode ? alone : mayVary ? sized : standard;
       if (chosen === undefined || searchNs < notBeforeNs) return [];
-      const cluster = this.#dropFutileFaults(chosen);
-      const state = this.#describeState(cluster, isSingleNode);
+      const cluster = this.#dropFutileFaults(chosen, kind);
+      const state = this.#describeState(cluster, isSingleNode, searchNs);
       const share = kind.share(state);
       const allowedNs = this.#findAllowedNs(kind, standard, searchNs);
       return share > 0 ? { name, share, kind, cluster, state, allowedNs } : [];
@@ -231,7 +235,7 @@ export class TrialSource {
     return searchNs < LATE_NS && leftNs + kind.lengthNs / 2 <= 0 ? 0 : Infinity;
   }
 
-  #describeState(cluster: ClusterChoice, isSingleNode: boolean): HuntState {
+  #describeState(cluster: ClusterChoice, isSingleNode: boolean, searchNs: number): HuntState {
     const { space, faultDuration } = this.#options;
     const choices = space.workloads.flat();
     const means = this.#describeMeans(cluster);
@@ -243,6 +247,7 @@ export class TrialSource {
       means,
       scenarios: orderScenarios(usable, means),
       isSingleNode,
+      isLate: searchNs >= LATE_NS,
       readModes: [...new Set(choices.map(({ system }) => system.readMode))],
       workloads: choices.map(({ workload }) => workload.name),
       hasUntestedSites: hasUntestedSites(this.#sites),
@@ -328,7 +333,9 @@ export class TrialSource {
       const audit = options.audit ?? (rounds.needsAudit || isAuditDue);
       const wanted = this.#choosePurpose(candidate);
       const isOwn =
-        wanted === 'reads' || (wanted === 'commits' && mix[0].workload.writesSeveralKeys);
+        wanted === 'reads' ||
+        wanted === 'fill' ||
+        (wanted === 'commits' && mix[0].workload.writesSeveralKeys);
       const purpose = isFirst ? 'calibration' : isOwn ? wanted : 'faults';
       const lengthNs = hasFaults ? rounds.lengthNs : quietNs;
       for (const [name, part] of Object.entries(ADDITIONS)) this.#shares.add(name, part * lengthNs);
@@ -355,7 +362,8 @@ export class TrialSource {
   }
 
   #choosePurpose({ kind, state }: Pick<Candidate, 'kind' | 'state'>): WorkloadRequest['purpose'] {
-    if (kind.purpose === 'commits' || kind.purpose === 'reads') return kind.purpose;
+    if (kind.purpose === 'commits' || kind.purpose === 'reads' || kind.purpose === 'fill')
+      return kind.purpose;
     // Every second trial of a kind that needs many writes has the other workloads too.
     if (kind.purpose !== 'writes' || this.#turns.count(['trials', kind.name]) % 2 === 1)
       return 'any';
@@ -451,6 +459,10 @@ export class TrialSource {
     this.#turns.settle(taken, performed, Date.now());
     this.#allowance.end(trial, result.seconds * SECOND);
     this.#needsPeers ||= isSingleNode && !hasResult(result);
+    this.#bypassesProxy ||=
+      kind === DISCONNECT_TRIALS &&
+      !hasResult(result) &&
+      !this.#provenKinds.has(trial.faults[0]?.kind ?? '');
     if (record === undefined) return 0;
     const events = parseClusterLog(record.paths.cluster);
     // A pass shows that each kind with an injected and required fault had an effect.
@@ -465,7 +477,11 @@ export class TrialSource {
       this.#filtered[sites.sites.length > 0 ? 'withSites' : 'withoutSites']++;
       // The points of an inconclusive trial have not been tested.
       const points = classifyRunExit(exit) === 'inconclusive' ? {} : sites.points;
-      this.#sites = rememberSites(this.#sites, { ...sites, points }, kind === STORAGE_TRIALS);
+      this.#sites = rememberSites(
+        this.#sites,
+        { ...sites, points },
+        kind === STORAGE_TRIALS || kind.purpose === 'fill',
+      );
     } else if (record.storage !== undefined) this.#filtered.unstarted++;
     const before = this.#search.stateCount;
     for (const { scenario, planned, span } of listRounds(trial, record)) {
@@ -488,11 +504,14 @@ export class TrialSource {
   }
 
   /** A hunt for nothing but storage faults keeps them, and then proves nothing. */
-  #dropFutileFaults(cluster: ClusterChoice): ClusterChoice {
-    const faults = cluster.faults.filter((one) => !needsFilter(one));
-    return this.storageObstacle !== undefined && faults.length > 0
-      ? { ...cluster, faults }
-      : cluster;
+  #dropFutileFaults(cluster: ClusterChoice, kind: TrialKind): ClusterChoice {
+    const mayDisconnect =
+      this.#options.space.nemesis !== undefined ||
+      (kind === DISCONNECT_TRIALS && !this.#bypassesProxy);
+    const usable = cluster.faults.filter((one) => mayDisconnect || !isDisconnect(one));
+    const unfiltered = usable.filter((one) => !needsFilter(one));
+    const isFutile = this.storageObstacle !== undefined && unfiltered.length > 0;
+    return { ...cluster, faults: isFutile ? unfiltered : usable };
   }
 
   #describeRounds(

@@ -1,3 +1,4 @@
+import { FILL_SETTING } from '../../contracts/workload.ts';
 import { defined } from '../../lib/assert.ts';
 import type { SeededRandomGenerator } from '../../lib/prng.ts';
 import type { SearchSpace, WorkloadChoice } from './space.ts';
@@ -18,9 +19,9 @@ export interface WorkloadRequest {
   /**
    * A `calibration` begins with the default workload. For `writes`, two workloads with plain writes fill a log
    * soonest. For `commits`, transactions run alone, because each plain write would sync what they have left unsynced.
-   * For `reads` they run alone too, because few of them commit.
+   * For `reads` they run alone too, because few of them commit. One workload with plain writes suffices to `fill` a store.
    */
-  readonly purpose: 'calibration' | 'writes' | 'commits' | 'reads' | 'any';
+  readonly purpose: 'calibration' | 'writes' | 'commits' | 'reads' | 'fill' | 'any';
   /** Whether a workload that writes several keys at once leads the mix, is part of it, or only takes its turns. */
   readonly transactions: 'first' | 'included' | 'in-turn';
   readonly readMode: string;
@@ -39,14 +40,19 @@ export function drawWorkloadMix(
   const hasMode = ({ system }: WorkloadChoice): boolean => system.readMode === readMode;
   const groups = workloads.map((group) => group.filter(hasMode));
   const isFirst = purpose === 'calibration';
-  const isPlain = purpose === 'writes' && isWorkloadOpen && groups.flat().some(hasMarkers);
+  const isPlain =
+    (purpose === 'writes' || purpose === 'fill') &&
+    isWorkloadOpen &&
+    groups.flat().some(hasMarkers);
   // Among workloads without a turn, each group goes once before any goes twice.
   const interleaved = random
     .shuffle(groups)
     .flatMap((group) => random.shuffle(group).map((choice, position) => ({ choice, position })))
     .toSorted((a, b) => a.position - b.position)
     .map(({ choice }) => choice);
-  const due = order(isPlain ? interleaved.filter(hasMarkers) : interleaved);
+  const plain = isPlain ? interleaved.filter(hasMarkers) : interleaved;
+  const filling = purpose === 'fill' ? plain.filter(canFill) : [];
+  const due = order(filling.length > 0 ? filling : plain);
   const writers = order(interleaved.filter(({ workload }) => workload.writesSeveralKeys));
   // Only a list shows every lost, repeated and reordered write.
   const revealing = writers.find(({ workload }) => workload.model === 'list-append') ?? writers[0];
@@ -59,6 +65,7 @@ export function drawWorkloadMix(
   // Without a leader, the first trial hits every node, and lasts too long for a single workload.
   const isAlone =
     !first.canShare ||
+    purpose === 'fill' ||
     (isFirst && first.system.target.hasLeader === true) ||
     ((purpose === 'commits' || purpose === 'reads') && leading !== undefined);
   const most = leading === undefined ? WORKLOADS_PER_TRIAL_MAX : WORKLOADS_WITH_TRANSACTIONS_MAX;
@@ -88,4 +95,8 @@ export function drawWorkloadMix(
 
 export function hasMarkers({ workload }: WorkloadChoice): boolean {
   return workload.markerWrite !== undefined;
+}
+
+function canFill({ workload }: WorkloadChoice): boolean {
+  return workload.settings?.includes(FILL_SETTING) === true;
 }

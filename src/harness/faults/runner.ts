@@ -1,4 +1,4 @@
-import { listEffects } from '../../contracts/fault-effects.ts';
+import { crashesVictimsAtOnce, listEffects } from '../../contracts/fault-effects.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type {
   Nemesis,
@@ -111,6 +111,7 @@ export class NemesisRunner {
   /** The faults from the start of their injection to the end of their heal. */
   readonly #started = new Set<ActiveFault>();
   #membershipChangedNs = -Infinity;
+  #clusterCrashedNs = -Infinity;
   readonly #due = new Set<DueFault>();
   readonly #processes: SharedProcessControl;
   readonly #prevented = new PreventedOverlaps();
@@ -168,6 +169,11 @@ export class NemesisRunner {
   /** Whether the last fault that waited for a failover saw none, and the leader never changed. */
   get hasWaitedInVain(): boolean {
     return lacksFailover(this.#failovers, this.#options.observer);
+  }
+
+  /** When a fault last crashed all nodes at once; `-Infinity` if none has. */
+  get clusterCrashedNs(): number {
+    return this.#clusterCrashedNs;
   }
 
   /** When the last membership fault healed; `Infinity` while one is under way. */
@@ -369,7 +375,9 @@ export class NemesisRunner {
       // The faults after an extended one keep their distance to it.
       const delayNs = Math.max(round.delayNs, this.#laneDelaysNs.get(planned.lane) ?? 0);
       const leadNs = beganNs + planned.atNs + delayNs - clock.now();
-      const isLate = -leadNs > OPTIONAL_FAULT_DELAY_NS_MAX || clock.now() > this.#options.latestNs;
+      const ownLatestNs = (planned.round ?? 0) === 0 ? planned.latestNs : undefined;
+      const latestNs = Math.min(this.#options.latestNs, beganNs + (ownLatestNs ?? Infinity));
+      const isLate = -leadNs > OPTIONAL_FAULT_DELAY_NS_MAX || clock.now() > latestNs;
       if (planned.isOptional === true && isLate) return this.#recordSkippedFault(step);
       await clock.sleep(Math.max(0, leadNs), signal);
       const waitNs = Math.min(waitLimitNs(step), this.#options.latestNs - clock.now());
@@ -508,7 +516,7 @@ export class NemesisRunner {
     signal: AbortSignal,
     options: NemesisRunnerOptions,
   ): Promise<void> {
-    const { clock, log, recordEvent, cluster, onStateAtRisk } = options;
+    const { clock, log, recordEvent, cluster, observer, onStateAtRisk } = options;
     const { planned, fault, nemesis, shape, effects } = step;
     const hit = { ...chosen, resolved: applyStrength(nemesis, chosen.resolved, planned) };
     const { victims, value } = hit.resolved;
@@ -530,6 +538,8 @@ export class NemesisRunner {
     };
     const markActive = (): Disposable => {
       if (isLast) options.ending?.watchFault(victims);
+      if (crashesVictimsAtOnce(effects) && observer.voters.every((one) => victims.includes(one)))
+        this.#clusterCrashedNs = clock.now();
       this.#active.add(active);
       return { [Symbol.dispose]: () => void this.#active.delete(active) };
     };

@@ -81,6 +81,7 @@ const FAULT_SCHEMA = z.object({
     .array(NON_EMPTY_STRING_SCHEMA, { error: 'expected a list of strings' })
     .optional(),
   provocation: durationSchema(0).optional(),
+  siteWait: durationSchema(1).optional(),
   recovery: z
     .strictObject(
       { points: POINTS_SCHEMA.optional(), tested: POINTS_SCHEMA.optional() },
@@ -158,10 +159,11 @@ export function serializeSchedule({ faults, isExact, hasQuietTime }: Schedule): 
   const entries = faults.map((fault) => {
     const { kind, shape, on, lane, untilFailover, untilWrites, onlyReads, seed, value } = fault;
     const times = [fault.atNs, fault.durationNs, fault.waitNs, fault.afterNs, fault.delayNs];
-    const [at, duration, wait, after, delay, latest, provocation] = [
+    const [at, duration, wait, after, delay, latest, provocation, siteWait] = [
       ...times,
       fault.latestNs,
       fault.provocationNs,
+      fault.siteWaitNs,
     ].map((ns) => (ns === undefined ? undefined : `${ns / MILLISECOND}ms`));
     const { round, isOptional } = fault;
     const when = {
@@ -177,7 +179,15 @@ export function serializeSchedule({ faults, isExact, hasQuietTime }: Schedule): 
       after,
     };
     const { testedPoints, recovery, probability } = fault;
-    const target = { seed, provocation, recovery, testedPoints, nodes: fault.victims, value };
+    const target = {
+      seed,
+      provocation,
+      siteWait,
+      recovery,
+      testedPoints,
+      nodes: fault.victims,
+      value,
+    };
     return { kind, shape, ...fault.point, at, duration, delay, probability, ...when, ...target };
   });
   const timing = { ...(isExact && { timing: 'exact' }), ...(hasQuietTime && { hasQuietTime }) };
@@ -339,6 +349,7 @@ function parseFault(input: unknown, location: string): ScheduledFault {
     after: input['after'] ?? input['afterNs'],
     latest: input['latest'] ?? input['latestNs'],
     provocation: input['provocation'] ?? input['provocationNs'],
+    siteWait: input['siteWait'] ?? input['siteWaitNs'],
     delay: input['delay'] ?? input['delayNs'],
     seed: typeof seed === 'number' ? String(seed) : seed,
     nodes: target['victims'] ?? target['nodes'],
@@ -358,6 +369,7 @@ function parseFault(input: unknown, location: string): ScheduledFault {
     delay,
     latest,
     provocation,
+    siteWait,
     ...named
   } = data;
   if (site === undefined && moment !== undefined)
@@ -370,6 +382,7 @@ function parseFault(input: unknown, location: string): ScheduledFault {
     ...times,
     latestNs: latest,
     provocationNs: provocation,
+    siteWaitNs: siteWait,
     point,
     victims: nodes,
     value: target['value'],

@@ -151,10 +151,10 @@ function planScheduledFault(
 }
 
 function readSiteFields(
-  { location, kind, point, testedPoints, provocationNs, recovery }: ScheduledFault,
+  { location, kind, point, testedPoints, provocationNs, siteWaitNs, recovery }: ScheduledFault,
   { shape, isAtSite = false }: NemesisShape,
-): Pick<PlannedFault, 'point' | 'testedPoints' | 'provocationNs' | 'recovery'> {
-  if ((point ?? testedPoints ?? provocationNs ?? recovery) !== undefined && !isAtSite)
+): Pick<PlannedFault, 'point' | 'testedPoints' | 'provocationNs' | 'siteWaitNs' | 'recovery'> {
+  if ((point ?? testedPoints ?? provocationNs ?? siteWaitNs ?? recovery) !== undefined && !isAtSite)
     throw invalidScheduleError(
       `${location}.site`,
       `${kind}:${shape} does not strike at a storage site; crash-point, power:site, power:site-all and the disk errors do`,
@@ -167,6 +167,7 @@ function readSiteFields(
     ...(point && { point }),
     ...(testedPoints && { testedPoints }),
     ...(provocationNs !== undefined && { provocationNs }),
+    ...(siteWaitNs !== undefined && { siteWaitNs }),
     ...(recovery && { recovery }),
   };
 }

@@ -26,10 +26,16 @@ let filler: string | undefined;
 
 /** @param serial - makes the text unique, from its first characters to its last */
 export function makeLargeValue(short: ShortValue, serial: number, bytes: number): LargeValue {
-  filler ??= drawFiller();
+  const all = (filler ??= drawFiller());
   const head = `${LARGE_VALUE_PREFIX}${serial}x`;
   const offset = serial % FILLER_OFFSETS;
-  return { short, text: head + filler.slice(offset, offset + bytes - head.length) };
+  return {
+    short,
+    // A stored text would stay in memory for the rest of the run.
+    get text() {
+      return head + all.slice(offset, offset + bytes - head.length);
+    },
+  };
 }
 
 /** The filler is random, because a store could compress a repeated character to a few bytes. */

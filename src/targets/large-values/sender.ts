@@ -1,6 +1,7 @@
 import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import type { Target } from '../../contracts/target.ts';
 import {
+  FILL_SETTING,
   LARGE_SHARE_SETTING,
   type Workload,
   type WorkloadOptions,
@@ -96,6 +97,7 @@ function findObstacle({ target, load }: LargeValueRun): string | undefined {
 export class LargeValueSender {
   readonly #run: LargeValueRun;
   readonly #ports: LargeValuePorts;
+  readonly #isUsed: boolean;
   readonly #share: number;
   readonly #bytesMax: number;
   readonly #random: SeededRandomGenerator;
@@ -105,8 +107,12 @@ export class LargeValueSender {
   #probes = 0;
   /** Describes the last probe if that has failed, because the probe may have crashed the store. */
   #failedProbe = '';
+  /** The values that `workload.largeShare` has enlarged. */
+  #drawn = 0;
   #acknowledged = 0;
   #confirmationsLeft = 0;
+  /** What remains of `workload.fillMiB`. Until it is written, every key gets a large value. */
+  #fillBytes: number;
   /** The earliest time for the next large value or probe. Up to a second of unused time carries over. */
   #nextNs = -Infinity;
 
@@ -117,14 +123,16 @@ export class LargeValueSender {
     const { valueBytesMax = Infinity } = run.target;
     this.#bytesMax = Math.min(LARGE_VALUE_BYTES.max, valueBytesMax - LIMIT_MARGIN_BYTES);
     const share = run.load.settings?.[LARGE_SHARE_SETTING.name] ?? 0;
-    const obstacle = share > 0 ? findObstacle(run) : undefined;
-    this.#share = obstacle === undefined ? share : 0;
+    const fillBytes = (run.load.settings?.[FILL_SETTING.name] ?? 0) * 1024 ** 2;
+    const obstacle = share + fillBytes > 0 ? findObstacle(run) : undefined;
+    this.#isUsed = share + fillBytes > 0 && obstacle === undefined;
+    [this.#share, this.#fillBytes] = [share, fillBytes];
     if (obstacle !== undefined) this.#stop(obstacle);
   }
 
   /** Returns the target itself if the run has no large values. */
   wrapTarget(target: Target): Target {
-    if (this.#share === 0) return target;
+    if (!this.#isUsed) return target;
     const enlarging: Target = {
       ...target,
       connect: (...node) => {
@@ -143,14 +151,15 @@ export class LargeValueSender {
 
   /** Ends the large values, and returns the lines for the log of the run. */
   finish(): readonly string[] {
-    if (this.#share === 0) return [];
+    if (!this.#isUsed) return [];
     if (this.#acknowledged === 0 && this.#state !== 'stopped')
       this.#ports.note(
         `note: no large value of ${this.#run.workload.name} was acknowledged${this.#failedProbe}`,
       );
     this.#state = 'stopped';
     const list = Array.from(this.#sent, ([key, { short }]) => `${key}=${JSON.stringify(short)}`);
-    const counts = `${list.length} sent, ${this.#acknowledged} acknowledged`;
+    list.splice(VALUES_MAX, Infinity, ...(list.length > VALUES_MAX ? ['…'] : []));
+    const counts = `${this.#sent.size} sent, ${this.#acknowledged} acknowledged`;
     return list.length === 0
       ? []
       : [`${this.#run.workload.name}, large values: ${counts}: ${list.join(' ')}`];
@@ -175,7 +184,14 @@ export class LargeValueSender {
     if (this.#state !== 'sending' || this.#sent.has(key)) return false;
     const short = findWrittenValue(invocation);
     const isConfirming = this.#confirmationsLeft > 0;
-    if (short === undefined || (!isConfirming && this.#random.float() >= this.#share)) return false;
+    if (short === undefined) return false;
+    if (this.#fillBytes > 0) {
+      const bytes = Math.min(this.#bytesMax, Math.max(this.#fillBytes, LIMIT_MARGIN_BYTES));
+      this.#fillBytes -= bytes;
+      this.#sent.set(key, makeLargeValue(short, this.#sent.size + 1, bytes));
+      return true;
+    }
+    if (!isConfirming && this.#random.float() >= this.#share) return false;
     const nowNs = this.#ports.now();
     if (nowNs < this.#nextNs) return false;
     this.#nextNs = Math.max(this.#nextNs, nowNs - SECOND) + SECOND / VALUES_PER_SECOND_MAX;
@@ -186,7 +202,7 @@ export class LargeValueSender {
       makeLargeValue(short, this.#sent.size + 1, isConfirming ? bytesMax : bytes),
     );
     this.#confirmationsLeft--;
-    if (this.#sent.size === VALUES_MAX) this.#stop(`${VALUES_MAX} are the limit of a run`);
+    if (++this.#drawn === VALUES_MAX) this.#stop(`${VALUES_MAX} are the limit of a run`);
     return true;
   }
 

@@ -1,6 +1,8 @@
 import { isLeaderlessService } from '../../../contracts/servers.ts';
 import type { ConsistencyPromise, Target } from '../../../contracts/target.ts';
 import { listBackendRoles } from '../../../lib/roles.ts';
+import { clientDisconnects } from './client-disconnects.ts';
+import { crashLoop, filledStore } from './crash-series.ts';
 import { clockStep, leaseSteps, restartAfterStep } from './clock-step.ts';
 import { deposedLeader } from './deposed-leader.ts';
 import { directedCuts } from './directed-cuts.ts';
@@ -47,6 +49,9 @@ const STORE_SCENARIOS: readonly HuntScenario[] = [
   longOutage,
   noisyConnections,
   directedCuts,
+  clientDisconnects,
+  crashLoop,
+  filledStore,
 ];
 
 /** Outlasting a longer log takes the time of several scenarios, which therefore go first. */
@@ -107,7 +112,8 @@ export function hasLongLog({ retainedWrites = 0 }: Pick<ScenarioMeans, 'retained
 }
 
 function listForArchitecture(target: Target): readonly HuntScenario[] {
-  if (isLeaderlessService(target)) return [...LINK_SCENARIOS, serverOutage, restartAll];
+  if (isLeaderlessService(target))
+    return [...LINK_SCENARIOS, serverOutage, restartAll, clientDisconnects];
   if ((target.roles?.length ?? 0) < 2) return STORE_SCENARIOS;
   const onLinks = listBackendRoles(target).length > 0 ? LINK_SCENARIOS : [];
   const ofTiers =

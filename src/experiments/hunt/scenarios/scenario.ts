@@ -106,6 +106,8 @@ export interface HuntScenario {
   readonly isPatient?: true;
   /** Whether the turns are short, and a trial has as many as fit. */
   readonly isRepeated?: true;
+  /** Whether one turn takes all the time of its trial. */
+  readonly fillsTrial?: true;
   /** Returns what the scenario lacks in this cluster, such as `partitions`. */
   findMissingMeans(means: ScenarioMeans): string | undefined;
   draw(schedule: ScenarioSchedule): readonly TrialFault[];
@@ -114,7 +116,7 @@ export interface HuntScenario {
 }
 
 export type FaultChoice = Pick<TrialFault, 'kind' | 'shape' | 'recovery' | 'victims'>;
-type FaultDetails = Partial<Omit<TrialFault, 'kind' | 'shape' | 'durationNs'>>;
+export type FaultDetails = Partial<Omit<TrialFault, 'kind' | 'shape' | 'durationNs'>>;
 
 /** Returns a fault of the first kind that has one of the shapes, which are in order of preference. */
 export function findFault(

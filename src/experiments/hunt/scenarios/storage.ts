@@ -24,7 +24,7 @@ const WRITING_NS = SECOND;
  */
 const APPENDING_NS_MIN = 300 * MILLISECOND;
 /** A fault waits this long for the store to serve again after the previous one, so that a stall can show. */
-const STARTUP_NS_MAX = 40 * SECOND;
+export const STARTUP_NS_MAX: number = 40 * SECOND;
 /** The expected time for which a fault waits for its site, and for the sites of the recovery. */
 const SITE_WAIT_NS = 1_500 * MILLISECOND;
 const CRASHES_PER_TURN = 3;
@@ -35,13 +35,13 @@ const PROVOCATION = { writes: 700, leastNs: 600 * MILLISECOND, mostNs: 4 * SECON
 /** The recovered nodes of a store without a leader serve without one of their peers for this long. */
 const EXPOSURE_NS = 400 * MILLISECOND;
 
-const isCrashPoint: FaultPredicate = ({ requires }) => requires === 'storage';
-const isPower: FaultPredicate = ({ requires, effects }) =>
+export const isCrashPoint: FaultPredicate = ({ requires }) => requires === 'storage';
+export const isPower: FaultPredicate = ({ requires, effects }) =>
   requires === 'disks' && effects.includes('may-lose-unsynced-data');
 const isSiteError: FaultPredicate = (fault) =>
   isAtSite(fault) && fault.requires === 'disks' && !isPower(fault);
 
-const hasHitSite = ({ faults }: FinishedScenario): boolean =>
+export const hasHitSite = ({ faults }: FinishedScenario): boolean =>
   faults.some((one) => findSiteHit(one));
 
 function requireFault(isKind: FaultPredicate, name: string): HuntScenario['findMissingMeans'] {
@@ -49,7 +49,7 @@ function requireFault(isKind: FaultPredicate, name: string): HuntScenario['findM
 }
 
 /** Returns the permitted shapes among these, in their order, or else all shapes of the kind. */
-function listShapes(
+export function listShapes(
   { faults }: ScenarioMeans,
   isKind: FaultPredicate,
   ...shapes: readonly string[]
@@ -60,7 +60,7 @@ function listShapes(
 }
 
 /** The restart after a fault at a site is interrupted at its new sites, if the store survives that. */
-function toChoice({ faults }: ScenarioMeans, fault: DrawableFault): FaultChoice {
+export function toChoice({ faults }: ScenarioMeans, fault: DrawableFault): FaultChoice {
   const { kind, shape, isBeforeLoad } = fault;
   const mayCrashAgain = isAtSite(fault) && isBeforeLoad !== true && faults.some(isCrashPoint);
   return { kind, shape, ...(mayCrashAgain && { recovery: {} }) };

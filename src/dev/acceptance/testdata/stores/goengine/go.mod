@@ -1,0 +1,3 @@
+module goengine
+
+go 1.19
