@@ -60,7 +60,7 @@ export const disconnect: Nemesis = {
   effects: ['resets-connections', 'disturbs-clients'],
   combines: [reset.kind],
   about: 'disconnects clients in the middle of 5 to 15 % of their requests',
-  band: { label: 'disconnect', light: '#86198f', dark: '#f0abfc' },
+  band: { label: 'disconnect', light: '#0e7490', dark: '#a5f3fc' },
   shapes: [
     {
       shape: 'all',

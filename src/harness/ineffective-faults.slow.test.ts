@@ -62,6 +62,18 @@ const countMessages: Change = (_, { links }) => {
   };
 };
 
+const abandonRequests =
+  (truncated: number): Change =>
+  () => ({
+    clients: {
+      abandonRequests: (nodes) => ({
+        ...HEALED,
+        seen: nodes.map((node) => ({ type: 'disconnects', node, truncated, delivered: 0 })),
+      }),
+      healAll() {},
+    },
+  });
+
 /** Gong signals a wrapper, and the server keeps running. */
 const signalWrappers: Change = ({ nodes }) => {
   const pids = new Map(nodes.map((node, i) => [node, i + 1]));
@@ -161,6 +173,12 @@ const INEFFECTIVE_FAULTS: Readonly<Record<string, IneffectiveFault>> = {
   loss: { shape: 'one', sabotage: bypassLinks, gate: 'fault-1-packets-lost' },
   bandwidth: { shape: 'one', sabotage: bypassLinks, gate: 'fault-1-bandwidth-spent' },
   flap: { shape: 'one', sabotage: bypassLinks, gate: 'fault-1-links-flapped' },
+  disconnect: {
+    shape: 'all',
+    provide: abandonRequests(3),
+    sabotage: abandonRequests(0),
+    gate: 'fault-1-requests-abandoned',
+  },
   duplicate: {
     shape: 'one',
     provide: countMessages,

@@ -167,18 +167,18 @@ export class ReservedClients {
     const { keys, router, isUnderFault } = this.#options;
     const { process, node, invocation, completion, completedNs } = write;
     if (!isReservedClient(process)) this.#unmarkedWrites++;
+    const { key } = invocation;
+    if (this.#isRunning && key !== undefined) this.#readBack?.recordWrite(key, write.invokedNs);
+    this.#readLastWrites();
     if (!this.#isRunning || router.isIsolated(node) || router.isIsolated(completion.servedBy))
       return;
     const isAfterOutage = completedNs - this.#acknowledgedNs >= OUTAGE_NS_MIN;
     this.#acknowledgedNs = completedNs;
-    const { key } = invocation;
     const hold = key === undefined ? undefined : keys.holdKey(key);
     if (key === undefined || hold === undefined) return;
     this.#latest?.hold[Symbol.dispose]();
     this.#latest = { key, hold };
     if (isMarkerKey(key)) this.#old.add(key);
-    this.#readBack?.recordWrite(key, write.invokedNs);
-    this.#readLastWrites();
     // The lease of a deposed leader may end a moment after its successor's first write.
     if (isAfterOutage && isUnderFault()) this.#read('now');
   }

@@ -69,7 +69,9 @@ test('the default system is five local Raft nodes without a key prefix', async (
     'hooks',
     'damage',
   ];
-  expect(system.capabilities).toEqual(new Set([...broken, 'wipe', 'membership', 'leadership']));
+  expect(system.capabilities).toEqual(
+    new Set([...broken, 'clients', 'wipe', 'membership', 'leadership']),
+  );
   expect(system.keyPrefix).toBeUndefined();
   expect(
     describeDocumentedAnomalies({ ...system, workload: register }, system.readMode),

@@ -16,6 +16,7 @@ export const GO_QUORUM_DIR: string = path.join(STORES_DIR, 'goquorum');
 export const GO_QUORUM_TARGET: string = path.join(GO_QUORUM_DIR, 'target.ts');
 export const GO_TXN_DIR: string = path.join(STORES_DIR, 'gotxn');
 export const GO_TXN_TARGET: string = path.join(GO_TXN_DIR, 'target.ts');
+export const GO_ENGINE_TARGET: string = path.join(STORES_DIR, 'goengine/target.ts');
 /** The options with which `setpriv` runs a command without privileges. */
 export const AS_NOBODY: readonly string[] = ['--reuid=65534', '--regid=65534', '--clear-groups'];
 /** The Go stores are modules without dependencies, so they need no network and no C compiler. */
@@ -68,6 +69,11 @@ async function buildGoStore(storeDir: string, directory: string, id: string): Pr
  */
 export function buildGoRaftStore(directory: string, id: string): Promise<string> {
   return buildGoStore(GO_RAFT_DIR, directory, id);
+}
+
+/** Builds the single-node Go store in a directory, and returns the environment of its target. */
+export async function buildGoEngine(directory: string, id: string): Promise<NodeJS.ProcessEnv> {
+  return { GOENGINE_PROGRAM: await buildGoStore(path.dirname(GO_ENGINE_TARGET), directory, id) };
 }
 
 /**

@@ -348,7 +348,7 @@ test('a target file gets only the faults that it survives, one at a time if it n
   const trials = await drawTrials({ target });
   const kills = trials.flatMap(({ faults }) => faults).filter(({ kind }) => kind !== 'pause');
   expect(new Set(kills.map(({ kind, shape }) => `${kind}:${shape}`))).toEqual(
-    new Set(['kill:one', 'crash-point:one', 'crash-point:recovery']),
+    new Set(['kill:one', 'crash-point:one', 'crash-point:recovery', 'disconnect:all']),
   );
   expect(trials.filter(hasFaults).filter(({ isExact }) => isExact)).toEqual([]);
   expect(distinct(trials, 'nodes')).toEqual(new Set(['3']));

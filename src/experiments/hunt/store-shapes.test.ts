@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { planHunt, type PlannedHunt, type PlanRequest } from '../../dev/testing/planned-trials.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { MILLISECOND, parseDuration, SECOND } from '../../lib/duration.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
 import type { Trial } from './trial.ts';
 
@@ -206,7 +207,7 @@ test.each([TIERS, 'hasLeader: true', ''])(
 
 test("the trials of a store with tiers stay within survives and the user's flags", async () => {
   const restricted = await plan(`${TIERS}, survives: ['partition:one', 'kill:one']`);
-  const allowed = /^(partition:one|kill:(one|role=\w+)|crash-point:\w+|slow:\w+)$/;
+  const allowed = /^(partition:one|kill:(one|role=\w+)|crash-point:\w+|slow:\w+|disconnect:all)$/;
   expect(nameFaults(restricted).filter((name) => !allowed.test(name))).toEqual([]);
   const named = await plan(TIERS, { nemesis: 'partition' }, { operationTimeout: '700ms' });
   expect(new Set(listFaults(named).map(({ kind }) => kind))).toEqual(new Set(['partition']));
@@ -214,4 +215,53 @@ test("the trials of a store with tiers stay within survives and the user's flags
   const faultDuration = { minNs: SECOND, maxNs: SECOND };
   const timed = listFaults(await plan(TIERS, { faultDuration }));
   expect(new Set(timed.map(({ durationNs }) => durationNs))).toEqual(new Set([SECOND]));
+});
+
+const SINGLE = `nodes: 1, valueBytesMax: 1e6, ${DURABLE}`;
+
+test('a hunt of one node spends most of its time on crashes, and hardly any on pauses', async () => {
+  const trials = await plan(SINGLE, { budgetNs: 300 * SECOND });
+  const faults = listFaults(trials);
+  const count = (...kinds: string[]) => faults.filter(({ kind }) => kinds.includes(kind)).length;
+  expect(count('kill', 'power', 'crash-point')).toBeGreaterThan(1_000);
+  expect(count('pause')).toBeLessThan(15);
+  const [first] = trials.filter(({ kind }) => kind === 'crashes');
+  expect(first?.startNs).toBeLessThan(30 * SECOND);
+  // The run skips what a slow store has no time for, and waits for service before each crash.
+  expect(first?.faults.filter(({ isOptional }) => !isOptional)).toHaveLength(1);
+  expect(first?.faults.every(({ on, lane }) => on === 'write' && lane === 0)).toBe(true);
+  expect(first?.faults.every(({ isOptional, latestNs }) => !isOptional || latestNs)).toBe(true);
+});
+
+test.each([
+  [SINGLE, [], ['workload.fillMiB=256']],
+  [SINGLE, ['workload.fillMiB=40'], ['workload.fillMiB=40']],
+  [SINGLE, ['workload.fillMiB=0'], []],
+  [`nodes: 4, valueBytesMax: 1e6`, [], ['workload.fillMiB=64']],
+  ['nodes: 1', [], []],
+])(
+  'only the trials of its kind fill a store, up to the stated size: %#',
+  async (members, set, sizes) => {
+    const trials = await plan(members, {}, { set });
+    const listSizes = (isFill: boolean) =>
+      trials
+        .filter(({ kind }) => (kind === 'fill') === isFill)
+        .flatMap(({ options }) => options.set?.filter((one) => one.includes('fillMiB')) ?? []);
+    expect(trials.map(({ kind }) => kind)).toContain('fill');
+    expect([[...new Set(listSizes(true))], listSizes(false)]).toEqual([sizes, []]);
+  },
+);
+
+test.each([SINGLE, TIERS, 'hasLeader: true'])(
+  'clients disconnect in trials of their own: %#',
+  async (members) => {
+    const kindsOf = ({ faults }: Trial) => [...new Set(faults.map(({ kind }) => kind))];
+    const own = (await plan(members)).map(kindsOf).filter((all) => all.includes('disconnect'));
+    expect(new Set(own.flat())).toEqual(new Set(['disconnect']));
+  },
+);
+
+test('a hunt stops disconnecting clients that prove nothing behind a proxy', async () => {
+  const trials = await plan(SINGLE, { exit: EXIT.provedNothing, budgetNs: 3_600 * SECOND });
+  expect(trials.filter(({ kind }) => kind === 'disconnects')).toHaveLength(1);
 });

@@ -18,10 +18,11 @@ test.each(['1', '2', '3'])(
   'with the seed %s, the quick pass has every kind of fault, and deposes a leader in each read mode',
   async (seed) => {
     const { trials } = await planHunt(RAFT, { seed, trialsMax: 10 });
-    const quick = trials.slice(0, trials.findIndex(({ kind }) => kind === 'storage') + 1);
+    const quick = trials.slice(0, trials.findIndex(({ kind }) => kind === 'disconnects') + 1);
     expect(quick.filter((one) => !isQuick(one)).map(({ kind }) => kind)).toEqual([
       'disk-errors',
       'storage',
+      'disconnects',
     ]);
     const { clusters } = await resolveSearchSpace({
       options: RAFT,

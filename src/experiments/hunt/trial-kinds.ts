@@ -261,7 +261,7 @@ const scenarioTrials = defineScenarioKind(
 
 /** The first scenarios of a store with tiers need loads of their own. */
 function defineTierKind(
-  own: Pick<TrialKind, 'name' | 'purpose' | 'lengthNs'>,
+  own: Pick<TrialKind, 'name' | 'purpose' | 'lengthNs' | 'startsWithoutRepairs'>,
   scenarios: readonly HuntScenario[],
 ): TrialKind {
   const share = (state: HuntState): number =>
@@ -272,7 +272,7 @@ function defineTierKind(
 
 /** These lengths fit a fault of each role. */
 const outageTrials = defineTierKind(
-  { name: 'outages', purpose: 'commits', lengthNs: 36 * SECOND },
+  { name: 'outages', purpose: 'commits', lengthNs: 36 * SECOND, startsWithoutRepairs: true },
   [serverOutage, restartAfterStep],
 );
 
@@ -313,6 +313,7 @@ export const DISCONNECT_TRIALS: TrialKind = defineScenarioKind(
     name: 'disconnects',
     lengthNs: 9 * SECOND,
     purpose: 'any',
+    startsWithoutRepairs: true,
     share: (state) => (hasHadTrial(state, 'disconnects') ? 6 : QUICK),
   },
   (one) => one === clientDisconnects,
@@ -334,6 +335,7 @@ const fillTrials = defineScenarioKind(
     name: 'fill',
     lengthNs: 30 * SECOND,
     purpose: 'fill',
+    startsWithoutRepairs: true,
     isStorage: true,
     share(state) {
       if (state.means.nodes > 1) return state.isLate ? (hasHadTrial(state, 'fill') ? 5 : 40) : 0;

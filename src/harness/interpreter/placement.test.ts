@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import type { Invocation } from '../../contracts/client.ts';
 import { nodeId, type NodeId } from '../../contracts/names.ts';
 import {
   createClientNodeChooser,
@@ -12,10 +11,7 @@ const NODES = names('n1', 'n2', 'n3', 'n4', 'n5');
 const read = { f: 'read', value: null };
 const write = { f: 'write', value: 1 };
 
-function setUpPlacement(
-  readFrom: ReadRoutingMode = 'any',
-  more: Partial<ClientRoutingOptions> = {},
-) {
+function setUpPlacement(readFrom: ReadRoutingMode = 'any') {
   const state = { members: NODES, leader: nodeId('n2') as NodeId | undefined, nowNs: 0 };
   const options: ClientRoutingOptions = {
     nodes: NODES,
@@ -25,10 +21,9 @@ function setUpPlacement(
     isRead: (f) => f === 'read',
     nowNs: () => state.nowNs,
     lingerNs: 1000,
-    ...more,
   };
   const chooseNode = createClientNodeChooser(options);
-  const all = (what: Invocation): string =>
+  const all = (what: typeof read | typeof write): string =>
     Array.from({ length: 7 }, (_, client) => chooseNode(client, what)).join(' ');
   return { state, all };
 }
@@ -94,11 +89,4 @@ test('leader and follower reads go where writes go until a leader is known', () 
     state.leader = undefined;
     expect(all(read)).toBe(all(write));
   }
-});
-
-test('a node that gets only reads keeps the transactions without a write', () => {
-  const { all } = setUpPlacement('any', { getsOnlyReads: (node) => node === 'n1' });
-  const step = ['r', 'k1', null];
-  expect(all({ f: 'txn', value: [step] })).toBe(all(read));
-  expect(all({ f: 'txn', value: [step, ['append', 'k1', 1]] })).toBe('n2 n2 n3 n4 n5 n3 n2');
 });

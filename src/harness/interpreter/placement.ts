@@ -1,7 +1,6 @@
 import type { Invocation } from '../../contracts/client.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
-import { classifyOperation } from '../outage-watch.ts';
 
 /**
  * The node that a client reads from: its assigned node (`any`), the last known leader, or a
@@ -24,8 +23,8 @@ export interface ClientRoutingOptions {
   readonly lingerNs: number;
   /** Absent if every node accepts every operation. */
   readonly leaderRouting?: LeaderRouting | undefined;
-  /** Whether the node must get no writes at present. */
-  readonly getsOnlyReads?: (node: NodeId) => boolean;
+  /** Whether the operation writes, and the node must get no writes at present. */
+  readonly mustAvoid?: (node: NodeId, invocation: Invocation) => boolean;
 }
 
 /** How to route the operations that only the leader accepts. */
@@ -49,17 +48,8 @@ export function assignRoundRobin(nodes: readonly NodeId[]): (client: number) => 
  * member thus has clients, and no other client moves when the membership changes.
  */
 export function createClientNodeChooser(options: ClientRoutingOptions): ClientNodeChooser {
-  const {
-    nodes,
-    members,
-    leader,
-    readFrom,
-    isRead,
-    nowNs,
-    lingerNs,
-    leaderRouting,
-    getsOnlyReads,
-  } = options;
+  const { nodes, members, leader, readFrom, isRead, nowNs, lingerNs, leaderRouting, mustAvoid } =
+    options;
   const memberAtNs = new Map<NodeId, number>();
   let lastLeader: NodeId | undefined;
   const assignedNode = (client: number): NodeId => {
@@ -80,9 +70,8 @@ export function createClientNodeChooser(options: ClientRoutingOptions): ClientNo
     return others.length === 0 ? lastLeader : assignRoundRobin(others)(diverted++);
   };
   const avoidReadOnlyNode = (client: number, node: NodeId, invocation: Invocation): NodeId => {
-    if (getsOnlyReads?.(node) !== true || classifyOperation({ invocation }, true) === 'read')
-      return node;
-    const others = members().filter((other) => !getsOnlyReads(other));
+    if (mustAvoid?.(node, invocation) !== true) return node;
+    const others = members().filter((other) => !mustAvoid(other, invocation));
     return others.length === 0 ? node : assignRoundRobin(others)(client);
   };
   return (client, invocation) => {

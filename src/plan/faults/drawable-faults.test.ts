@@ -23,8 +23,11 @@ async function load(members: Partial<Target>, flags: Partial<RunFlags> = {}): Pr
   return changeSystem(plan, { target: { ...plan.system.target, ...members } });
 }
 
+const listNodeFaults = (plan: FaultContext, named?: string) =>
+  listDrawableFaults(plan, named).filter(({ kind }) => kind !== 'disconnect');
+
 function listNames(plan: FaultContext, named?: string): readonly string[] {
-  const faults = listDrawableFaults(plan, named);
+  const faults = listNodeFaults(plan, named);
   return [
     ...new Set(
       faults.map(({ kind, shape, isRestricted }) => (isRestricted ? `${kind}:${shape}` : kind)),
@@ -67,6 +70,18 @@ test.each([
   const weak = { ...plan, workloads: [one, { ...one, promise: { ...one.promise, weaknesses } }] };
   expect(listNames(weak)).toEqual(drawn);
   expect(findDelayKind(weak, listDrawableFaults(weak), undefined)).toBe(drawn[1]);
+});
+
+test('the clients of every started store may disconnect, unless --nemesis or a weakness under partitions excludes it', async () => {
+  const disconnects = (plan: FaultContext, named?: string) =>
+    listDrawableFaults(plan, named).some(({ kind }) => kind === 'disconnect');
+  const plan = await load({ survives: [] });
+  const [one] = plan.workloads;
+  const weaknesses = [{ allows: ['duplicate' as const], note: 'retries', faults: ['partition'] }];
+  const weak = { ...plan, workloads: [{ ...one, promise: { ...one.promise, weaknesses } }] };
+  const running = await load({}, { endpoints: 'http://127.0.0.1:1' });
+  expect([plan, weak, running].map((each) => disconnects(each))).toEqual([true, false, false]);
+  expect(disconnects(plan, 'kill')).toBe(false);
 });
 
 test('every kind of cluster without link proxies refuses noise', () => {
@@ -120,7 +135,7 @@ test.each([true, false])(
   'declared faults are drawn without restriction (leader: %s)',
   async (hasLeader) => {
     const plan = await load({ survives: [], faults: COMPACT, hasLeader });
-    expect(listDrawableFaults(plan)).toMatchObject([
+    expect(listNodeFaults(plan)).toMatchObject([
       { kind: 'compact', requires: 'hooks', isRestricted: false },
     ]);
     expect(listNames(plan, 'compact:custom')).toEqual(['compact']);
@@ -152,7 +167,7 @@ test.each([
   async (survives, named, shapes) => {
     const plan = await load({ survives });
     const capabilities = new Set([...plan.system.capabilities, 'wipe' as const]);
-    expect(listDrawableFaults(changeSystem(plan, { capabilities }), named)).toMatchObject(
+    expect(listNodeFaults(changeSystem(plan, { capabilities }), named)).toMatchObject(
       shapes.map((shape) => ({ kind: 'wipe', shape, isRestricted: false })),
     );
   },

@@ -25,6 +25,7 @@ interface Store extends Pick<Target, 'valueBytesMax'> {
   readonly alter?: (result: Json, key: string) => Json;
   readonly operations?: number;
   readonly intervalNs?: number;
+  readonly settings?: Readonly<Record<string, number>>;
 }
 
 const getWorkload = (name: string) => defined(namedWorkloads.get(name), 'a workload');
@@ -65,7 +66,7 @@ async function run(name: string, store: Store = {}) {
     }),
   };
   const sender = new LargeValueSender(
-    { target, workload, load: LOAD },
+    { target, workload, load: { ...LOAD, settings: store.settings ?? LOAD.settings } },
     { seed: '1', now: () => index * intervalNs, note: (text) => notes.push(text) },
   );
   const options = { readMode: '', model: workload.model, inSessions: false };
@@ -215,4 +216,16 @@ test('a hunt sends strings only to a target file that declares or receives them'
   expect(chooseLargeShare(base)).toBeUndefined();
   expect(chooseLargeShare(base, [getWorkload('kv')])).toBe(0.005);
   expect(chooseLargeShare({ ...base, target: { ...target, valueBytesMax: 1e6 } })).toBe(0.005);
+});
+
+test('a fill writes its size at any rate, beyond the usual number of large values, and no more', async () => {
+  let bytes = 0;
+  const intercept: Store['intercept'] = ({ f, key = '', value }) => {
+    // The keys of the probe are longer.
+    if (f === 'write' && key.length < 9 && sizeOf(value) > 100) bytes += sizeOf(value) - 2;
+    return undefined;
+  };
+  const store = { intercept, intervalNs: 1, operations: 15_000, settings: { fillMiB: 40 } };
+  const { sent, notes, verdict } = await run('rw-register', store);
+  expect([sent, bytes, notes, verdict.valid]).toEqual([512, 40 * 1024 ** 2, [], true]);
 });

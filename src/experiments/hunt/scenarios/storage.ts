@@ -149,9 +149,13 @@ export const crashPoints: HuntScenario = {
 };
 
 /** Adds two faults. The turns take the shapes in order. */
-function addPair(schedule: ScenarioSchedule, shapes: readonly DrawableFault[]): void {
+function addPair(
+  schedule: ScenarioSchedule,
+  shapes: readonly DrawableFault[],
+  turn = schedule.context.turn,
+): void {
   for (let i = 0; i < 2 && schedule.hasTime(); i++)
-    addStorageFault(schedule, shapes[(2 * schedule.context.turn + i) % shapes.length]);
+    addStorageFault(schedule, shapes[(2 * turn + i) % shapes.length]);
 }
 
 /** No replica hides the loss of one node in a store with tiers, and its peers complete the transactions that it had accepted. */
@@ -178,9 +182,12 @@ export const powerFailures: HuntScenario = {
   isRepeated: true,
   findMissingMeans: requireFault(isPower, 'power failures'),
   draw(schedule) {
-    if (schedule.context.isTiered) addPowerFailuresOfRoles(schedule);
     const shapes = ['site-all', 'all', 'site-all', 'site-all', 'all', 'site', 'site-all', 'one'];
-    addPair(schedule, listShapes(schedule.context, isPower, ...shapes));
+    const { isTiered, turn } = schedule.context;
+    // The failures of single roles take a whole trial, so the two forms alternate.
+    if (isTiered && turn % 2 === 0) addPowerFailuresOfRoles(schedule);
+    const pairs = isTiered ? Math.floor(turn / 2) : turn;
+    addPair(schedule, listShapes(schedule.context, isPower, ...shapes), pairs);
     return schedule.faults;
   },
   hasReachedGoal: ({ faults }) =>

@@ -22,8 +22,12 @@ export const target: TargetDefinition = {
     const http = new HttpClient(url);
     return {
       async invoke({ f, key, value }, deadlineNs) {
-        const request = f === 'read' ? { method: 'GET' } : { method: 'PUT', body: `${value}` };
-        const { status, body } = await http.request({ ...request, path: `/${key}` }, deadlineNs);
+        const path = `/${key}`;
+        const text = typeof value === 'string' ? value : JSON.stringify(value);
+        const { status, body } = await http.request(
+          f === 'read' ? { method: 'GET', path } : { method: 'PUT', path, body: text },
+          deadlineNs,
+        );
         if (status !== 200) return { type: 'info', error: body };
         if (f !== 'read') return { type: 'ok' };
         return { type: 'ok', value: body === '' ? null : /^\d+$/.test(body) ? Number(body) : body };
