@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { listAppend } from '../../workloads/isolation.ts';
 import { MILLISECOND } from '../lib/duration.ts';
-import { isMarkerKey } from './marker-keys.ts';
 import { planFault, runOnFakeStore } from './testing/fake-run.ts';
 
 test('the last write before each crash of all nodes is read before the next crash', async () => {
@@ -17,15 +16,16 @@ test('the last write before each crash of all nodes is read before the next cras
   for (const [i, { startedNs }] of faults.slice(0, -1).entries()) {
     const keys = served
       .filter(({ f, time }) => f === 'write' && time <= startedNs)
+      .filter(({ time }) => time > (faults[i - 1]?.startedNs ?? 0))
       .slice(-5)
       .map(({ key }) => key);
     const read = served
       .filter(({ f, time }) => f === 'read' && time > startedNs)
       .filter(({ time }) => time <= (faults[i + 1]?.startedNs ?? NaN))
       .map(({ key }) => key);
+    expect(keys).not.toEqual([]);
     expect(read).toEqual(expect.arrayContaining(keys));
   }
-  expect(served.some(({ key }) => isMarkerKey(key))).toBe(true);
 });
 
 test('an optional fault of the first round is skipped after its latest time', async () => {
