@@ -19,7 +19,10 @@ export const COLLECTION_SIZE_SETTING: WorkloadSetting = {
   isWhole: true,
 };
 
-interface GrowOnlyWorkloadSpec extends Pick<Workload, 'name' | 'about' | 'finds' | 'model'> {
+interface GrowOnlyWorkloadSpec extends Pick<
+  Workload,
+  'name' | 'about' | 'finds' | 'model' | 'check'
+> {
   /** The function that adds an element. */
   readonly put: string;
   /** The function that returns all elements. */
@@ -45,12 +48,12 @@ export function makeGrowOnlyWorkload({ put, read, ...named }: GrowOnlyWorkloadSp
       ...(read === 'read' ? [LARGE_SHARE_SETTING] : []),
     ],
     effects({ f, value }, ok) {
-      if (f !== 'read' && f !== 'watch') return [{ type: 'wrote', value }];
+      if (f === put) return [{ type: 'wrote', value }];
       return Array.isArray(ok.value) ? ok.value.map((one) => ({ type: 'read', value: one })) : [];
     },
     finalReadsFor,
     // The final reads of marker keys would need hundreds of watches.
-    ...(read === 'read' && { markerWrite: (key, version) => ({ f: put, key, value: version }) }),
+    ...(read !== 'watch' && { markerWrite: (key, version) => ({ f: put, key, value: version }) }),
     generator(options, random) {
       const readShare = settingValue(options, READ_SHARE_SETTING);
       const operations = Math.ceil(
@@ -86,4 +89,16 @@ export const set: Workload = makeGrowOnlyWorkload({
   model: 'set',
   put: 'add',
   read: 'read',
+});
+
+/** Each key is a prefix, and each element the name of an object below it. */
+export const listing: Workload = makeGrowOnlyWorkload({
+  name: 'listing',
+  about: 'uploads objects below a prefix and lists the prefix, page by page',
+  finds:
+    'listings that lack an acknowledged object, repeat one, or show one that was never uploaded',
+  model: 'listing',
+  check: 'listing',
+  put: 'upload',
+  read: 'list',
 });

@@ -9,7 +9,7 @@ import { STORE_BUGS_BY_WORKLOAD } from './testing/objects.ts';
 
 /** The workloads that are checked per key. The others are tested against the planted stores, a mock API server or etcd. */
 const BY_KEY = [...workloads.values()].filter(
-  ({ check, name }) => check !== 'dependencies' && !['informer', 'lease'].includes(name),
+  ({ check, name }) => check !== 'dependencies' && !['informer', 'lease', 'listing'].includes(name),
 );
 const NAMES = BY_KEY.map(({ name }) => name);
 

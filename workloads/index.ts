@@ -1,5 +1,5 @@
 import type { Workload } from '../src/contracts/workload.ts';
-import { append, set } from './elements.ts';
+import { append, listing, set } from './elements.ts';
 import { bank } from './bank.ts';
 import { churn } from './churn.ts';
 import { counter } from './counter.ts';
@@ -50,6 +50,7 @@ export const workloads: ReadonlyMap<string, Workload> = new Map(
     putDelete,
     writeDelete,
     lease,
+    listing,
   ].map((workload) => [workload.name, workload]),
 );
 

@@ -16,6 +16,7 @@ export const PLAIN_WRITES: ReadonlySet<Json | undefined> = new Set([
   'incr',
   'enqueue',
   'send',
+  'upload',
   'w',
 ]);
 const CONDITIONAL_WRITES: ReadonlySet<string> = new Set(['cas', 'acquire', 'create', 'update']);

@@ -28,6 +28,7 @@ export type DiagnosisName =
   | 'eventual-anomaly'
   | 'broken-invariant'
   | 'lease-timing'
+  | 'listing-anomaly'
   /** The evidence fits no pattern, and the diagnosis states only the observation. */
   | 'undiagnosed';
 

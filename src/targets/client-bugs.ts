@@ -54,6 +54,7 @@ export const WRITE_FUNCTIONS: ReadonlySet<string> = new Set([
   'add',
   'append',
   'enqueue',
+  'upload',
 ]);
 
 const losesWrites: ClientBug = {

@@ -91,6 +91,7 @@ export class InMemoryStore {
         return this.#applyCounterOp(draft, f, key, value);
       case 'append-list':
       case 'set':
+      case 'listing':
       case 'queue':
         return this.#applyCollectionOp(draft, model, invocation);
       case 'kubernetes':
@@ -176,7 +177,7 @@ export class InMemoryStore {
   #applyCollectionOp(draft: Draft, model: string, invocation: Invocation): OperationResult {
     const { f, key = '', value } = invocation;
     const inside = listOrEmpty(draft.get(key));
-    if (f === 'read' || f === 'watch') {
+    if (f === 'read' || f === 'watch' || f === 'list') {
       const isStale = inside.length > 1 && this.#isDue('stale-read');
       const isMade = inside.length > 0 && this.#isDue('from-nowhere');
       const all = inside.slice(0, isStale ? -2 : inside.length);

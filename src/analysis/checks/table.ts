@@ -17,6 +17,8 @@ export interface CheckNeeds {
   readonly allowsLag?: true;
   /** The invariants of a workload file run at the end, and need a final read of every key. */
   readonly hasInvariants?: true;
+  /** Only the final reads tell a loss from a lag, so they are marked, and wait for a store with weak reads. */
+  readonly judgesFinalReads?: true;
   /** The history must end with the `LeaseTerms` of the run. */
   readonly needsLeaseTerms?: true;
 }
@@ -55,17 +57,25 @@ const LEASE_TIMING_CHECK: WholeHistoryCheck = {
   }),
 };
 
+const LISTING_CHECK: WholeHistoryCheck = {
+  needs: { judgesFinalReads: true },
+  judge: async (history, { checkBudget }) => ({
+    findings: (await import('../listings/check.ts')).judgeListings(history, checkBudget),
+  }),
+};
+
 export const WHOLE_HISTORY_CHECKS: ReadonlyMap<string, WholeHistoryCheck> = new Map([
   ['eventual-set', makeEventualCheck('eventual-set')],
   ['eventual-counter', makeEventualCheck('eventual-counter')],
   ['kafka', makeEventualCheck('kafka', true)],
   ['lease-timing', LEASE_TIMING_CHECK],
+  ['listing', LISTING_CHECK],
 ]);
 
 /** Returns the needs of the check that a workload names. */
 export function needsOf({ check }: { readonly check?: string | undefined }): CheckNeeds {
   if (check === undefined) return { isPerKey: true };
-  if (isModulePath(check)) return { hasInvariants: true };
+  if (isModulePath(check)) return { hasInvariants: true, judgesFinalReads: true };
   if (check === 'dependencies') return { hasLevels: true, spansKeys: true };
   return WHOLE_HISTORY_CHECKS.get(check)?.needs ?? { hasLevels: true };
 }

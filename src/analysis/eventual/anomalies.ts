@@ -4,7 +4,7 @@ import type { EventualAnomaly } from '../../results/eventual.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 
 /** The anomalies of the eventual models, most serious first. */
-const CATALOG = {
+export const EVENTUAL_CATALOG = {
   'unsent-value': {
     kind: 'value-never-written',
     title: 'Value that no client sent',
@@ -99,8 +99,10 @@ const CATALOG = {
   },
 } as const;
 
-export type EventualAnomalyName = keyof typeof CATALOG;
-export const EVENTUAL_ANOMALY_NAMES = Object.keys(CATALOG) as readonly EventualAnomalyName[];
+export type EventualAnomalyName = keyof typeof EVENTUAL_CATALOG;
+export const EVENTUAL_ANOMALY_NAMES = Object.keys(
+  EVENTUAL_CATALOG,
+) as readonly EventualAnomalyName[];
 
 const VALUE_LENGTH_MAX = 50;
 
@@ -119,21 +121,26 @@ export interface Evidence {
   readonly operations: readonly (Operation | undefined)[];
 }
 
+type Catalog<Name extends string> = Readonly<
+  Record<Name, Pick<EventualAnomaly, 'kind' | 'title' | 'typicalCause'>>
+>;
+
 /** Counts the anomalies of a history, and keeps the first example of each on each key. */
-export class AnomalyCollector {
+export class AnomalyCollector<Name extends string = EventualAnomalyName> {
+  readonly #catalog: Catalog<Name>;
   readonly #found = new Map<
-    EventualAnomalyName,
+    Name,
     Map<Evidence['key'], { count: number; readonly first: Evidence }>
   >();
-  readonly #lastBeforeLosses = new Map<EventualAnomalyName, Operation>();
+  readonly #lastBeforeLosses = new Map<Name, Operation>();
+
+  /** @param catalog - its order is that of the results */
+  constructor(catalog: Catalog<Name>) {
+    this.#catalog = catalog;
+  }
 
   /** @param lost - the missing update, or a read that precedes the loss */
-  add(
-    name: EventualAnomalyName,
-    describe: () => Evidence,
-    lost?: Operation,
-    key?: Evidence['key'],
-  ): void {
+  add(name: Name, describe: () => Evidence, lost?: Operation, key?: Evidence['key']): void {
     if (lost && lost.id > (this.#lastBeforeLosses.get(name)?.id ?? -1))
       this.#lastBeforeLosses.set(name, lost);
     const byKey = getOrCreate(this.#found, name, () => new Map());
@@ -141,7 +148,7 @@ export class AnomalyCollector {
   }
 
   list(toReported: (operation: Operation) => DiagnosedOperation): readonly EventualAnomaly[] {
-    return EVENTUAL_ANOMALY_NAMES.flatMap((name) => {
+    return (Object.keys(this.#catalog) as Name[]).flatMap((name) => {
       const [first, ...others] = Array.from(this.#found.get(name)?.values() ?? [], (found) => {
         const { key = null, sentence } = found.first;
         const listed = found.first.operations.filter((one) => one !== undefined).map(toReported);
@@ -154,7 +161,7 @@ export class AnomalyCollector {
       const lastBeforeLoss = this.#lastBeforeLosses.get(name);
       return {
         name,
-        ...CATALOG[name],
+        ...this.#catalog[name],
         ...first,
         count: others.reduce((sum, { count }) => sum + count, first.count),
         ...(others.length > 0 && { others }),
@@ -162,4 +169,26 @@ export class AnomalyCollector {
       };
     });
   }
+}
+
+export function toReportedOperation(
+  one: Operation,
+  line: number,
+  isFailed: boolean,
+): DiagnosedOperation {
+  const { f, input, output, process, invokeTime, returnTime } = one;
+  const outcome = isFailed ? 'fail' : one.outcome;
+  const argument = input === null ? '' : ` ${formatValue(input)}`;
+  const hasResult = outcome === 'ok' && !['add', 'broadcast', 'upload'].includes(f);
+  const shown =
+    Array.isArray(output) && output.length > 8 ? `${output.length} elements` : formatValue(output);
+  return {
+    line,
+    process,
+    description: `${f}${argument}${hasResult ? ` → ${shown}` : ''}`,
+    node: one.node ?? null,
+    outcome,
+    invokeTime,
+    returnTime: outcome === 'ok' ? returnTime : null,
+  };
 }

@@ -1,12 +1,16 @@
 import type { Operation } from '../../../checker/index.ts';
 import { formatDuration, SECOND } from '../../lib/duration.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import type { DiagnosedOperation } from '../../results/diagnosis.ts';
 import type { EventualModel, EventualResult } from '../../results/eventual.ts';
 import type { LoadedHistory } from '../histories/read.ts';
 import { createLineMapper, formatLocation } from '../judge/choose-model.ts';
 import { type Annotations, NO_ANNOTATIONS } from './annotations.ts';
-import { AnomalyCollector, formatValue } from './anomalies.ts';
+import {
+  AnomalyCollector,
+  EVENTUAL_CATALOG,
+  formatValue,
+  toReportedOperation,
+} from './anomalies.ts';
 import { eventualCounter } from './counters.ts';
 import { DelayMeter, type ReadDelays } from './delays.ts';
 import {
@@ -62,7 +66,10 @@ export function checkEventualHistory(
   requireValidOperations(all, rules, loaded, options);
   const recorded = { operations, failed, annotations };
   const history = toEventualHistory(loaded, recorded, rules.isUpdate, waitNs);
-  const [anomalies, delays] = [new AnomalyCollector(), new DelayMeter(describesReads)];
+  const [anomalies, delays] = [
+    new AnomalyCollector(EVENTUAL_CATALOG),
+    new DelayMeter(describesReads),
+  ];
   const outcome = rules.check({ history, anomalies, delays, checkBudget });
   const updates = operations.filter(rules.isUpdate);
   const acknowledged = updates.filter((one) => one.outcome === 'ok').length;
@@ -127,22 +134,4 @@ function explainUnmeasuredNodes(
     if (unread.size === 0) return undefined;
   }
   return `${listSome([...unread])} served no read before the wait`;
-}
-
-function toReportedOperation(one: Operation, line: number, isFailed: boolean): DiagnosedOperation {
-  const { f, input, output, process, invokeTime, returnTime } = one;
-  const outcome = isFailed ? 'fail' : one.outcome;
-  const argument = input === null ? '' : ` ${formatValue(input)}`;
-  const hasResult = outcome === 'ok' && !['add', 'broadcast'].includes(f);
-  const shown =
-    Array.isArray(output) && output.length > 8 ? `${output.length} elements` : formatValue(output);
-  return {
-    line,
-    process,
-    description: `${f}${argument}${hasResult ? ` → ${shown}` : ''}`,
-    node: one.node ?? null,
-    outcome,
-    invokeTime,
-    returnTime: outcome === 'ok' ? returnTime : null,
-  };
 }

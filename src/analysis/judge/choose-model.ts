@@ -168,7 +168,7 @@ export function findModel(name: string): Model {
   throw usageError({
     code: 'GONG-E105',
     what: `unknown model "${name}"`,
-    why: `known models: ${[...MODELS.keys()].join(', ')}; for transactions list-append, rw-register; after a wait eventual-set, eventual-counter, kafka`,
+    why: `known models: ${[...MODELS.keys()].join(', ')}; for transactions list-append, rw-register; after a wait eventual-set, eventual-counter, kafka; for object stores listing`,
     fix:
       level === undefined
         ? 'pass one of the known models with --model'

@@ -12,6 +12,7 @@ const UPDATE_FUNCTIONS: ReadonlySet<string> = new Set([
   'broadcast',
   'send',
   'acquire',
+  'upload',
 ]);
 const OBSERVING_STEPS: ReadonlySet<Json | undefined> = new Set(['r', 'read', 'if']);
 

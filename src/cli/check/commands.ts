@@ -60,7 +60,7 @@ export function addCheckCommand(
     )
     .option(
       '--model <name>',
-      `model to check against: ${names?.models ?? ''}, list-append, rw-register, eventual-set, eventual-counter, kafka, or ./your-own.ts`,
+      `model to check against: ${names?.models ?? ''}, list-append, rw-register, eventual-set, eventual-counter, kafka, listing, or ./your-own.ts`,
     )
     .addOption(
       new Option('--workload <file>', 'check against the model of this workload file').conflicts(

@@ -15,7 +15,7 @@ const uses =
   ({ functions }: Workload): boolean =>
     names.some((f) => functions.includes(f));
 
-const reads = uses('read', 'get', 'watch', 'txn', 'poll');
+const reads = uses('read', 'get', 'watch', 'list', 'txn', 'poll');
 const readsOneValue = ({ model }: Workload): boolean => /^(?:.*register|kv|counter)$/.test(model);
 const keepsState = ({ model }: Workload): boolean => model !== 'echo';
 
@@ -27,7 +27,7 @@ export const STORE_BUGS: readonly StoreBug[] = [
   {
     name: 'repeated-writes',
     concerns: (one) =>
-      uses('append', 'incr', 'enqueue', 'send')(one) || one.model === 'list-append',
+      uses('append', 'incr', 'enqueue', 'send', 'upload')(one) || one.model === 'list-append',
   },
   { name: 'invented-values', concerns: reads },
   { name: 'empty-values', concerns: readsOneValue },
@@ -44,6 +44,7 @@ export const STORE_BUGS: readonly StoreBug[] = [
       'incr',
       'append',
       'add',
+      'upload',
       'broadcast',
       'enqueue',
       'acquire',

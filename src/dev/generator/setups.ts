@@ -54,7 +54,7 @@ export const SLOW_LATENCY_NS: number = 30 * MILLISECOND;
  * for each check that they can use, and the bugs that depend on their plans and their excuses.
  */
 const WORKLOADS_OF_COMMANDS: Readonly<Record<Exclude<CommandName, 'run'>, readonly string[]>> = {
-  check: ['register', 'g-set', 'list-append'],
+  check: ['register', 'g-set', 'list-append', 'listing'],
   hunt: ['register', 'txn'],
   bench: ['register'],
   stale: ['visibility'],

@@ -10,7 +10,14 @@ import { toCounterResult, toDamagedText, toListResult } from '../../contracts/da
 import { isJson, type WrittenTypeTracker } from './values.ts';
 
 /** The functions that return stored data, apart from transactions. */
-export const OBSERVING_FUNCTIONS: readonly string[] = ['read', 'get', 'watch', 'dequeue', 'incr'];
+export const OBSERVING_FUNCTIONS: readonly string[] = [
+  'read',
+  'get',
+  'watch',
+  'dequeue',
+  'incr',
+  'list',
+];
 
 /** The results that a model accepts from a read. */
 interface ResultForm {
@@ -41,6 +48,7 @@ const FORMS_BY_MODEL: ReadonlyMap<string, ResultForm> = new Map([
   ['grow-counter', COUNT],
   ['set', LIST],
   ['append-list', LIST],
+  ['listing', LIST],
 ]);
 
 export function toUnwrittenText(result: unknown): string {

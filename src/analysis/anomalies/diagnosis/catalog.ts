@@ -31,7 +31,12 @@ export const DIAGNOSIS_TEXTS: Readonly<
   Record<
     Exclude<
       DiagnosisName,
-      'isolation-anomaly' | 'eventual-anomaly' | 'broken-invariant' | 'lease-timing' | 'undiagnosed'
+      | 'isolation-anomaly'
+      | 'eventual-anomaly'
+      | 'broken-invariant'
+      | 'lease-timing'
+      | 'listing-anomaly'
+      | 'undiagnosed'
     >,
     { readonly title: string; readonly typicalCause: string }
   >
