@@ -72,8 +72,9 @@ jobs:
         with: { persist-credentials: false, fetch-depth: 0 }
       - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
-      # Only conda-forge has Kubernetes and CockroachDB.
+      # Only conda-forge has Kubernetes, CockroachDB, MinIO and SeaweedFS.
       - uses: mamba-org/setup-micromamba@v2
+      - run: micromamba create --quiet --yes --prefix "$RUNNER_TEMP/s3" --channel conda-forge minio-server seaweedfs && echo "$RUNNER_TEMP/s3/bin" >> "$GITHUB_PATH"
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends etcd-server iproute2 iptables python3-lmdb rocksdb-tools python3-pysyncobj go-dqlite openvswitch-common pgbouncer pgpool2 golang-go golang-github-hashicorp-raft-boltdb-dev
       - run: npm ci
       # Since 24.04, Ubuntu forbids the user namespaces of --cluster netns.
@@ -83,7 +84,7 @@ jobs:
       # history collections, which are not in the repository, are reported as skipped.
       - run: ${{ matrix.command }}
         env:
-          GONG_REQUIRE: etcd,docker,compose,python,engines,go,pysyncobj,dqlite,hashicorp,netns,seccomp,tracer,compilers,pgbouncer,pgpool,chromium,${{ env.SYSTEMS }}
+          GONG_REQUIRE: etcd,docker,compose,python,engines,go,pysyncobj,dqlite,hashicorp,netns,seccomp,tracer,compilers,pgbouncer,pgpool,chromium,s3,${{ env.SYSTEMS }}
   # The current node must open the data of the released one.
   upgrade:
     runs-on: ubuntu-latest

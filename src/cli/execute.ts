@@ -1,5 +1,6 @@
 import { assertNever } from '../lib/assert.ts';
 import type { ExitCode } from '../lib/exit-codes.ts';
+import { shareAllowances } from '../lib/processes/shared-allowance.ts';
 import { canRedrawInPlace } from '../report/text/live-block.ts';
 import { ProgressDisplay } from '../report/text/progress-display.ts';
 import type { OutputStream } from '../report/text/terminal.ts';
@@ -32,6 +33,7 @@ export async function executeExperiment(
   const isJson = flags.json === true;
   const isLive = canRedrawInPlace(stderr, flags);
   using display = new ProgressDisplay(stderr, isLive);
+  using _allowances = shareAllowances();
   const controller = new AbortController();
   let handlers: Disposable | undefined;
   const onEvent = (event: ExperimentEvent): unknown => {

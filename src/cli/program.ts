@@ -177,6 +177,10 @@ function addStoredRunCommands({ program, setExit }: CommandContext): void {
       '--target <file>',
       'target file whose footprint.removeKeys removes the keys of its runs',
     )
+    .option(
+      '--request-limit <n,size>',
+      'for an S3 store: the most requests and bytes, as in gong run',
+    )
     .option('--dry-run', 'print the prefixes and endpoints, and remove nothing')
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)

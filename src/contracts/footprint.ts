@@ -85,6 +85,24 @@ export interface Footprint {
   removeKeys?(servers: KeyRemovalServers, keyPrefix: string): Promise<number | undefined>;
 }
 
+/** What a whole command may send and receive, in all its runs and processes. Both may be infinite. */
+export interface RequestLimit {
+  readonly requests: number;
+  /** The bodies of requests and responses. */
+  readonly bytes: number;
+}
+
+/** Limits the requests to a store whose provider bills them. At the limit, the clients throw GONG-E921. */
+export interface RequestMeter {
+  readonly defaultLimit: RequestLimit;
+  /** Called before the first request to a running store. */
+  enforce(limit: RequestLimit): void;
+  /** Whether all processes of the command have left only the reserve for the final reads. */
+  isLoadSpent(): boolean;
+  /** Aborts as soon as this process finds that. */
+  readonly loadEnd: AbortSignal;
+}
+
 /** The member `footprint` of a target file. */
 export interface FootprintDefinition {
   /**

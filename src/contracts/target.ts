@@ -6,7 +6,7 @@ import type { BatchLoading } from './batch.ts';
 import type { Client, Completion, Invocation, ServedByMetadata } from './client.ts';
 import type { AdminOutcome, Cluster, MembershipConfig, NodeFiles } from './cluster.ts';
 import type { NemesisDefinition } from './custom-nemesis.ts';
-import type { Footprint, FootprintDefinition } from './footprint.ts';
+import type { Footprint, FootprintDefinition, RequestMeter } from './footprint.ts';
 import type { NodeId } from './names.ts';
 import type { ServerAccess, ServerAddresses, ServerDefinition, UsedServers } from './servers.ts';
 import type { SqlAccess } from './sql-session.ts';
@@ -662,6 +662,8 @@ export interface Target extends TargetTraits {
   readonly topology?: TopologyAccess;
   /** With `--endpoints`: the data of a run and of the user. Absent if Gong does not know the store. */
   readonly footprint?: Footprint;
+  /** Present if a provider may bill the requests to `--endpoints`. */
+  readonly meter?: RequestMeter;
   /** The models whose data has a replication group of its own. Their workloads share no run. */
   readonly separateModels?: readonly string[];
   /** True if the clients support `ConnectOptions.inSessions`. */
@@ -875,7 +877,7 @@ export interface BuiltInClientTargetDefinition extends Partial<Omit<TargetDefini
 
 export interface BuiltInClient {
   /** The target whose client and probe the store uses. */
-  readonly builtIn: 'redis' | 'etcd' | 'postgres';
+  readonly builtIn: 'redis' | 'etcd' | 'postgres' | 's3';
   /**
    * The beginnings of further errors that prove that an operation had no effect, as the history
    * shows them. Such an operation is recorded as `fail` instead of `info`.

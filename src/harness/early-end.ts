@@ -1,17 +1,18 @@
 import type { Clock } from '../contracts/clock.ts';
 import { type DiskBudget, waitForDiskLimit } from './disk-budget.ts';
-import type { EarlyStopReason } from '../results/cluster-log.ts';
+import { type EarlyStopReason, isStopAtLimit } from '../results/cluster-log.ts';
 import type { BackgroundChecker } from '../analysis/judge/live-checker.ts';
 import { waitForAbort } from './interpreter/interpreter.ts';
 
 interface EarlyEndOptions {
   readonly clock: Clock;
   readonly disk: DiskBudget | undefined;
+  readonly requestsSpent?: AbortSignal | undefined;
   /** Called once, when the run must end early. */
   readonly onEnd: (end: EarlyStopReason) => void;
 }
 
-/** Detects the conditions that end the workload early: a violation, a crash, a stall, or the disk limit. */
+/** Detects the conditions that end the workload early: a violation, a crash, a stall, or a limit. */
 export class EarlyStopMonitor {
   readonly #options: EarlyEndOptions;
   readonly #ended = new AbortController();
@@ -45,7 +46,7 @@ export class EarlyStopMonitor {
 
   /** Watches until `signal` aborts or the run must end. Rejects if disk usage cannot be read. */
   async run(judges: readonly BackgroundChecker[], signal: AbortSignal): Promise<void> {
-    const { disk, clock } = this.#options;
+    const { disk, clock, requestsSpent } = this.#options;
     const stop = AbortSignal.any([signal, this.signal]);
     const onViolation = (): void => {
       const judge = judges.find(({ violation }) => violation !== undefined);
@@ -55,12 +56,16 @@ export class EarlyStopMonitor {
     };
     for (const { violated } of judges) violated.addEventListener('abort', onViolation);
     if (judges.some(({ violated }) => violated.aborted)) onViolation();
+    const onSpent = (): void => this.#endRun({ type: 'requests', atNs: clock.now() });
+    requestsSpent?.addEventListener('abort', onSpent);
+    if (requestsSpent?.aborted === true) onSpent();
     try {
       if (disk === undefined) return await waitForAbort(stop);
       const usedBytes = await waitForDiskLimit(disk, clock, stop);
       if (usedBytes === undefined) return;
       this.#endRun({ type: 'disk', atNs: clock.now(), usedBytes, maxBytes: disk.maxBytes });
     } finally {
+      requestsSpent?.removeEventListener('abort', onSpent);
       for (const { violated } of judges) violated.removeEventListener('abort', onViolation);
     }
   }
@@ -83,7 +88,7 @@ export class EarlyStopMonitor {
     if (this.#end !== undefined) return;
     this.#end = end;
     this.#options.onEnd(end);
-    if (end.type !== 'disk') this.#failed.abort();
+    if (!isStopAtLimit(end)) this.#failed.abort();
     this.#ended.abort();
   }
 }

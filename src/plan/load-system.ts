@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
+import type { RequestLimit } from '../contracts/footprint.ts';
 import type { Target } from '../contracts/target.ts';
 import { usageError } from '../lib/failure-message.ts';
 import type { RunFlags } from '../lib/options/values.ts';
@@ -16,6 +17,7 @@ import { acceptEndpoints, readEndpoints, resolveEndpoints } from './flags/endpoi
 import { parseDurationFlag, requireOneOf, splitSetting } from './flags/flag-values.ts';
 import { applyIsolationFlag } from './flags/isolation-flag.ts';
 import { isWorkloadSetting } from './flags/load-flags.ts';
+import { applyRequestLimit } from './flags/request-limit-flag.ts';
 import { describeUntestedRelease } from './named-version.ts';
 import { requireSupportedPlatform } from './platform.ts';
 
@@ -28,6 +30,8 @@ export interface LoadedSystem extends FoundTarget {
   readonly defect: PlantedBug | undefined;
   /** The node URLs of a running cluster; undefined if Gong starts the cluster. */
   readonly endpoints: readonly string[] | undefined;
+  /** Undefined unless the target's `meter` is in force. */
+  readonly requestLimit?: RequestLimit | undefined;
   /** See `ClusterKind.unsupportedFaults`. */
   readonly unsupportedFaults: ReadonlyMap<string, string>;
   readonly readMode: string;
@@ -89,6 +93,11 @@ export async function loadSystem(
     clusterKind,
     defect,
     endpoints,
+    requestLimit: applyRequestLimit(
+      flags.requestLimit,
+      target,
+      endpoints !== undefined && !storesNothing,
+    ),
     unsupportedFaults: new Map(
       [
         ...(clusterKind.unsupportedFaults ?? []),

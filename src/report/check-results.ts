@@ -1,5 +1,5 @@
 import { EXIT, type ExitCode, worstExit } from '../lib/exit-codes.ts';
-import { NODE_CRASHED } from '../results/cluster-log.ts';
+import { isStopAtLimit, NODE_CRASHED } from '../results/cluster-log.ts';
 import { exitCodeOfVerdict } from '../results/verdict-exit.ts';
 import { isUncheckedBench } from './bench.ts';
 import { type CheckResult, inSuite, passedResult, type SuiteResult } from './check-result.ts';
@@ -226,7 +226,7 @@ function listWarnings(run: RunResults): readonly SuiteResult[] {
   ];
   if (end)
     warnings.push(
-      toWarning(describeEarlyStop(end), end.type === 'disk' ? 'Ended early' : undefined),
+      toWarning(describeEarlyStop(end), isStopAtLimit(end) ? 'Ended early' : undefined),
     );
   if (!interrupted) return warnings;
   const interruption = toWarning('the run was interrupted', 'Interrupted');

@@ -94,7 +94,13 @@ export type EarlyStopReason = {
   | { readonly type: 'crash'; readonly node: string }
   | { readonly type: 'stall' }
   | { readonly type: 'disk'; readonly usedBytes: number; readonly maxBytes: number }
+  | { readonly type: 'requests' }
 );
+
+/** Whether a limit of the user has ended the load, instead of a failure. The final reads then follow. */
+export function isStopAtLimit({ type }: EarlyStopReason): boolean {
+  return type === 'disk' || type === 'requests';
+}
 
 /** The final outcome of a run, as Gong reported it. */
 export interface RunOutcome {

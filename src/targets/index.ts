@@ -11,6 +11,7 @@ import { makePatroniTarget } from './postgres/patroni/index.ts';
 import { makeRaftTarget } from './raft/index.ts';
 import { makeRedisTarget } from './redis/index.ts';
 import { makeRedlockTarget } from './redis/redlock/index.ts';
+import { makeS3Target } from './s3/index.ts';
 import { makeZooKeeperTarget } from './zookeeper/index.ts';
 import { findWorkloadMismatch } from './workload-compatibility.ts';
 
@@ -32,6 +33,7 @@ export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => 
   ['cockroachdb', makeCockroachTarget],
   ['yugabytedb', makeYugabyteTarget],
   ['tidb', makeTidbTarget],
+  ['s3', makeS3Target],
 ]);
 
 /** Returns the built-in targets that support a workload with their default read mode. */

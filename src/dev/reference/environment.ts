@@ -51,6 +51,16 @@ export const ENVIRONMENT_VARIABLES: readonly EnvironmentVariables[] = [
     isIndirect: true,
   },
   {
+    names: ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'],
+    about:
+      'The login at an S3 endpoint whose URL has none. Without a login, requests are anonymous',
+  },
+  {
+    names: ['AWS_REGION', 'AWS_DEFAULT_REGION'],
+    about: 'The region of an S3 endpoint whose URL has none (default: `us-east-1`)',
+  },
+  { names: ['AWS_CA_BUNDLE'], about: 'The file with the CA certificates for an S3 endpoint' },
+  {
     names: ['REDISCLI_AUTH'],
     about: 'The password of a Redis or Valkey endpoint whose URL has none',
   },
@@ -161,6 +171,7 @@ export const ENVIRONMENT_VARIABLES: readonly EnvironmentVariables[] = [
 /** The variables between Gong's own processes, and those that npm and Node.js set or read. */
 export const INTERNAL_VARIABLES: readonly string[] = [
   'ETCD_UNSUPPORTED_ARCH',
+  'GONG_ALLOWANCE_DIR',
   'GONG_ARGV_FROM',
   'GONG_NODE_ENV',
   'GONG_OUTER_NETNS',

@@ -888,6 +888,20 @@ export const ERROR_TEXTS: ErrorTexts = {
     'a limit on staleness cannot cover a replica of a sharded store, because it is down or is no node of the run',
     'repair the replica, list every server in --endpoints, or remove the threshold',
   ],
+  E921: [
+    'the command has reached its limit on the requests and bytes for an S3 store',
+    'raise --request-limit, or lower the duration or the rate',
+  ],
+  E922: ['a setting of the target s3 is unknown or invalid', CORRECT_SETTING],
+  E923: [
+    'the login for an S3 store is invalid, or the store does not serve the bucket',
+    'check the credentials, the region and the name of the bucket',
+  ],
+  E924: ['the target s3 does not support an operation or a key of the workload', CHOOSE_WORKLOAD],
+  E925: [
+    'an S3 store rejects a conditional write',
+    'name the conditions that it supports, as in --set s3.conditions=none',
+  ],
   E930: ['a command other than gong run got a list of workloads', 'pass one workload'],
   E931: [
     'a workload appears twice in a list, or cannot share a run with others',

@@ -34,6 +34,7 @@ export type TestDependency =
   | 'dqlite'
   | 'ovsdb'
   | 'hashicorp'
+  | 's3'
   | 'docker'
   | 'compose'
   | 'netns'
@@ -126,6 +127,10 @@ const DEPENDENCY_PROBES: Readonly<
     existsSync(join(DEBIAN_GOPATH, 'src/github.com/hashicorp/raft-boltdb'))
       ? DEPENDENCY_PROBES.go()
       : 'hashicorp/raft is not installed (Debian: golang-github-hashicorp-raft-boltdb-dev)',
+  s3: () =>
+    spawnSync('sh', ['-c', 'command -v minio && command -v weed']).status === 0
+      ? undefined
+      : 'MinIO or SeaweedFS is not installed (conda-forge: minio-server seaweedfs)',
   docker: whyDockerMissing,
   compose: () => findComposeProgram().then(() => undefined, errorMessage),
   netns() {

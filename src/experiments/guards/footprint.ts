@@ -7,12 +7,16 @@ import type { FootprintRecord } from '../../results/manifest.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { BASIC_FOOTPRINT } from '../../targets/footprint.ts';
 import { KEY_PREFIX_STEM } from '../../targets/key-prefix.ts';
+import { describeRequestLimit } from '../../targets/request-meter.ts';
 import { type ExperimentControl, sendNote, wrapped } from '../control.ts';
 import type { SystemUnderTest } from '../../plan/system.ts';
 import { describeTopology } from '../../plan/topology.ts';
 import type { RunPlan } from '../../plan/run-plan.ts';
 
-type System = Pick<SystemUnderTest, 'target' | 'clusterKind' | 'keyPrefix' | 'storesNothing'>;
+type System = Pick<
+  SystemUnderTest,
+  'target' | 'clusterKind' | 'keyPrefix' | 'storesNothing' | 'requestLimit'
+>;
 
 /** Each run draws its prefix when it starts. */
 const ANY_KEY_PREFIX = `${KEY_PREFIX_STEM}<run id>-`;
@@ -44,7 +48,7 @@ export function recordFootprint(system: System, hasPrefix = true): FootprintReco
   };
 }
 
-/** Returns the line `writes` of a plan, or no line if Gong starts the cluster. */
+/** Returns the lines `writes` and `limit` of a plan, or no line if Gong starts the cluster. */
 export function describeWrites(system: System, hasPrefix: boolean): readonly string[] {
   const record = recordFootprint(system, hasPrefix);
   if (record === undefined) return [];
@@ -56,7 +60,13 @@ export function describeWrites(system: System, hasPrefix: boolean): readonly str
       : system.target.footprint?.targetFile !== undefined
         ? 'the keys stay, because the target file has no footprint.removeKeys'
         : 'the keys stay, and Gong can neither remove them nor check the quota and the other data of this store';
-  return [`  writes    ${escapeToOneLine(description)}; ${fate}`];
+  const { requestLimit: limit } = system;
+  return [
+    `  writes    ${escapeToOneLine(description)}; ${fate}`,
+    ...(limit
+      ? [`  limit     ${describeRequestLimit(limit)} for the whole command (--request-limit)`]
+      : []),
+  ];
 }
 
 /** Adds the lines `writes` to the plan of a command that performs many runs. */

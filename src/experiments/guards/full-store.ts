@@ -9,6 +9,7 @@ import { escapeToOneLine } from '../../lib/one-line.ts';
 import { formatPercent } from '../../lib/text.ts';
 import { unlessAborted } from '../../lib/unless-aborted.ts';
 import type { UserError } from '../../lib/user-error.ts';
+import { requestLimitError } from '../../targets/request-meter.ts';
 import { findFootprint, formatRemovalCommand } from './footprint.ts';
 import {
   describeQuota,
@@ -91,9 +92,12 @@ export class RunQuotaWatch {
   /**
    * Reads the quota before the first write, and returns its line of the plan.
    *
-   * @throws UserError (`usage`, GONG-E911) if the store is nearly full
+   * @throws UserError (`usage`): GONG-E911 if the store is nearly full, GONG-E921 if earlier runs of the
+   *   command have spent its request limit
    */
   async start(): Promise<string | undefined> {
+    const { target, requestLimit } = this.#plan.system;
+    if (requestLimit && target.meter?.isLoadSpent() === true) throw requestLimitError(requestLimit);
     await this.#guard.renew();
     this.#throwIfFull();
     const { quota } = this.#guard;

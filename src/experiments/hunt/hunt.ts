@@ -155,6 +155,7 @@ class Hunt {
   #startupFailures = 0;
   /** Whether a killed trial may have left a fault, which would distort every further run. */
   #mayHaveFaults = false;
+  #isLimitReached = false;
   #started = 0;
   #running = 0;
   /** The most trials that have run at once. Shrinking uses as many. */
@@ -224,6 +225,7 @@ class Hunt {
       ...(space.base.system.roundTrips && { rtt: space.base.system.roundTrips.description }),
       searchNs,
       ...(findings.some(({ reproduction }) => reproduction !== null) && { shrinkNs }),
+      ...(this.#isLimitReached && { hasReachedRequestLimit: true }),
       trials: this.#counts,
       trialLog: this.#trialLog,
       failoverNs: this.#source.failoverNs ?? null,
@@ -260,6 +262,12 @@ class Hunt {
     if (passed + failed + inconclusive > 0 && overrunNs >= graceNs) this.#searchEnded.abort();
   }
 
+  /** Ends the search and the shrinking, because further runs could send no load. */
+  #enforceRequestLimit(): void {
+    this.#isLimitReached = this.#request.space.base.system.target.meter?.isLoadSpent() === true;
+    if (this.#isLimitReached) this.#budgetSpent.abort();
+  }
+
   /** @param isExtra - whether each trial must wait for idle cores */
   async #runTrials(isExtra: boolean): Promise<void> {
     const { budgetNs } = this.#request;
@@ -278,7 +286,8 @@ class Hunt {
       const { result, directory } = await this.#run(trial, signal);
       const type = classifyRunExit(result.exit);
       const ended = { number, trial, result, newStates: 0, elapsedNs: this.#elapsedNs() };
-      const isCutShort = signal.aborted && type !== 'failed' && type !== 'passed';
+      const isCutShort =
+        (signal.aborted || this.#isLimitReached) && type !== 'failed' && type !== 'passed';
       await this.#queue.run('record', () =>
         isCutShort ? this.#recordInterruption(ended) : this.#record(ended),
       );
@@ -298,6 +307,7 @@ class Hunt {
     this.#runningMax = Math.max(this.#runningMax, ++this.#running);
     const result = await run(trial, { directory, defect, kind }, signal);
     this.#running--;
+    this.#enforceRequestLimit();
     if (result.overdue !== undefined) this.#recordOverdue(result.overdue);
     // The directory of the trial is deleted, but its keys stay in a running cluster.
     const { manifest, outcome } = result.record ?? {};
@@ -523,7 +533,9 @@ class Hunt {
               jobs: this.#runningMax,
               trialSeconds: result.seconds,
               secondsLeft: () =>
-                signal.aborted || this.#mayHaveFaults ? 0 : (endNs - this.#elapsedNs()) / SECOND,
+                signal.aborted || this.#mayHaveFaults || this.#isLimitReached
+                  ? 0
+                  : (endNs - this.#elapsedNs()) / SECOND,
               report: (line) => observer.print(`  ${line}`),
             }).then((one) =>
               writeReplayFile(directory, { finding: name, kind, ...one }).then(() => one),
@@ -582,7 +594,7 @@ class Hunt {
       }),
     );
     // Failures end sooner than passes, so the runs of an interrupted round are a biased sample.
-    return signal.aborted ? [] : recurrences;
+    return signal.aborted || this.#isLimitReached ? [] : recurrences;
   }
 
   async #recordOtherFinding(ended: EndedTrial): Promise<void> {

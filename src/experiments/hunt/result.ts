@@ -149,6 +149,8 @@ export interface HuntResult extends OverallOutcome {
   readonly searchNs: number;
   /** The time for shrinking and repeating the findings. Absent without any, and in older results. */
   readonly shrinkNs?: number;
+  /** Present if `--request-limit` has ended the search or the shrinking. */
+  readonly hasReachedRequestLimit?: true;
   readonly trials: TrialCounts;
   /** The trials in the order in which they ended. */
   readonly trialLog: readonly LoggedTrial[];

@@ -240,9 +240,11 @@ function toNotes(rows: NoteRows, itemsMax: number): Block {
   return { type: 'notes', notes, labelWidth: 18 };
 }
 
-/** Returns the duration of a hunt, such as `152 s (9 s of search, 143 s of shrinking)`. */
-export function describeHuntTime({ searchNs, shrinkNs }: HuntResult): string {
-  if (shrinkNs === undefined) return formatSeconds(searchNs);
+/** Returns the duration of a hunt, such as `152 s (9 s of search, 143 s of shrinking)${ending}`. */
+export function describeHuntTime(result: HuntResult): string {
+  const { searchNs, shrinkNs } = result;
+  const ending = result.hasReachedRequestLimit ? ', ended by --request-limit' : '';
+  if (shrinkNs === undefined) return `${formatSeconds(searchNs)}${ending}`;
   return `${formatSeconds(searchNs + shrinkNs)} (${formatSeconds(searchNs)} of search, ${formatSeconds(shrinkNs)} of shrinking)`;
 }
 

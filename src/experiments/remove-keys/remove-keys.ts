@@ -10,6 +10,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { loadTargetFile } from '../../targets/file/load.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { findRunPrefix } from '../../targets/key-prefix.ts';
+import { describeRequestLimit } from '../../targets/request-meter.ts';
 import {
   type ExperimentControl,
   type ExperimentResult,
@@ -19,6 +20,7 @@ import {
   waitFor,
 } from '../control.ts';
 import { acceptEndpoints, readEndpoints } from '../../plan/flags/endpoints-flag.ts';
+import { applyRequestLimit } from '../../plan/flags/request-limit-flag.ts';
 import { formatCommands } from '../guards/full-store.ts';
 import { createTopologyPrinter } from '../guards/footprint.ts';
 import { findStoredRuns, type StoredRun } from './stored-runs.ts';
@@ -27,8 +29,8 @@ import { selectPrimary } from '../../plan/topology.ts';
 /** One request may delete millions of keys. */
 const REQUEST_TIMEOUT_NS = 60 * SECOND;
 
-/** No repetition of the command cures these errors. */
-const TOPOLOGY_REFUSALS: ReadonlySet<string> = new Set(['GONG-E915', 'GONG-E916', 'GONG-E918']);
+/** These errors of the topology and of the request limit have remedies of their own. */
+const REFUSALS: ReadonlySet<string> = new Set(['GONG-E915', 'GONG-E916', 'GONG-E918', 'GONG-E921']);
 
 export interface RemoveKeysFlags {
   /** Replaces the recorded endpoints. */
@@ -37,6 +39,7 @@ export interface RemoveKeysFlags {
   readonly primary?: string;
   /** The path of a target file. */
   readonly target?: string;
+  readonly requestLimit?: string;
   readonly dryRun?: boolean;
   readonly json?: boolean;
   readonly verbose?: boolean;
@@ -75,9 +78,15 @@ export async function removeStoredKeys(
   const removed: Removal[] = [];
   const recoveries = new Set<string>();
   const onDiscovered = createTopologyPrinter(control);
+  let hasStatedLimit = false;
   for (const run of runs) {
     try {
-      const { footprint, urls } = loadFootprint(run, given, file?.target);
+      const { target, footprint, urls } = loadFootprint(run, given, file?.target);
+      // The runs below a directory may have other targets too.
+      const limit = target.meter && applyRequestLimit(flags.requestLimit, target, true);
+      if (limit !== undefined && !hasStatedLimit)
+        sendNote(control, `limit: ${describeRequestLimit(limit)} (--request-limit)\n`);
+      hasStatedLimit ||= limit !== undefined;
       const recorded = given === undefined ? run.config['primary'] : undefined;
       const node = flags.primary ?? (typeof recorded === 'string' ? recorded : undefined);
       const servers = {
@@ -103,6 +112,7 @@ export async function removeStoredKeys(
       if (commands.length > 0) recoveries.add(formatCommands(commands));
     } catch (error) {
       report(error);
+      if (error instanceof UserError && error.code === 'GONG-E921') break;
     }
   }
   for (const commands of recoveries)
@@ -124,7 +134,7 @@ function loadFootprint(
   run: StoredRun,
   given: readonly string[] | undefined,
   named: Target | undefined,
-): { readonly footprint: Footprint; readonly urls: readonly string[] } {
+): { readonly target: Target; readonly footprint: Footprint; readonly urls: readonly string[] } {
   const { keyPrefix, config, source } = run;
   const refuse = (why: string, fix: string): Error =>
     usageError({ code: 'GONG-E913', what: `cannot remove the keys of ${source}`, why, fix });
@@ -164,7 +174,7 @@ function loadFootprint(
       `restore the variable, or confirm the new address with --endpoints ${recorded}`,
     );
   const { footprint } = target?.withSettings?.(resolved, urls) ?? target ?? {};
-  if (footprint?.removeKeys !== undefined) return { footprint, urls };
+  if (target && footprint?.removeKeys !== undefined) return { target, footprint, urls };
   throw refuse(
     `Gong does not know how ${run.target} stores them`,
     `remove the keys that start with ${keyPrefix} with the store's own tools${isUserTarget ? ', or pass a target file with footprint.removeKeys in --target' : ''}`,
@@ -180,7 +190,7 @@ async function removeKeys(
   try {
     return await footprint.removeKeys?.(servers, keyPrefix);
   } catch (cause) {
-    if (cause instanceof UserError && TOPOLOGY_REFUSALS.has(cause.code)) throw cause;
+    if (cause instanceof UserError && REFUSALS.has(cause.code)) throw cause;
     const commands = formatCommands(footprint.listRecoveryCommands(servers.urls));
     throw new UserError({
       kind: 'infrastructure',

@@ -44,6 +44,8 @@ import { escapeToOneLine } from '../../lib/one-line.ts';
 import { makeMeasuringView } from '../run/view.ts';
 import { publishResult } from '../outcome/publish.ts';
 import { listSubjectLines } from '../../report/subject-facts.ts';
+import { describeEarlyStop } from '../../report/text/run-details.ts';
+import { isStopAtLimit } from '../../results/cluster-log.ts';
 import { findProbeReadMode } from '../../plan/probe-read-mode.ts';
 
 /**
@@ -103,7 +105,13 @@ export async function runProbe(
   const thresholds = record.statistics?.thresholds ?? [];
   // The lines of the thresholds explain their exit codes.
   const isExplained = thresholds.some((one) => exitCodeOfThreshold(one) === exit);
-  const remarks = [...(record.outcome?.notes ?? []), ...errors, ...warnOfStalePrimary(staleness)];
+  const end = record.outcome?.endedEarly;
+  const remarks = [
+    ...(end && isStopAtLimit(end) ? [describeEarlyStop(end)] : []),
+    ...(record.outcome?.notes ?? []),
+    ...errors,
+    ...warnOfStalePrimary(staleness),
+  ];
   const notes = [...remarks, ...(isExplained ? [] : outcomeLines(outcome))];
   const json = {
     file: directory,

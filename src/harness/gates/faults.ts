@@ -1,3 +1,4 @@
+import type { EarlyStopReason } from '../../results/cluster-log.ts';
 import type { EvidenceRequirement, InjectedFault } from '../../contracts/evidence.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { defined } from '../../lib/assert.ts';
@@ -31,8 +32,8 @@ export interface FaultGateInput {
    * of any length need not have blocked data in both directions.
    */
   readonly electionTimeoutNsMax?: number | undefined;
-  /** Whether the run ended early because it reached its disk limit. */
-  readonly isDiskSpent?: boolean;
+  /** Why the run ended early, if it did. */
+  readonly earlyStop?: EarlyStopReason['type'] | undefined;
 }
 
 /** Checks that every planned fault left evidence that it worked. */
@@ -145,14 +146,16 @@ function checkFaultEvidence(
 function explainNotInjected(
   record: Exclude<FaultRecord, InjectedFault>,
   name: string,
-  { isDiskSpent }: FaultGateInput,
+  { earlyStop }: FaultGateInput,
 ): string {
   if (record.outcome === 'skipped') {
     if (record.reason !== undefined)
       return `expected ${name} to apply at least once, but it did not (${record.reason}): increase --duration, or start the store in a state in which it applies`;
     if (record.lostNode !== undefined)
       return `expected ${name} to be injected, but ${record.lostNode} did not recover from the damage to its files: try another --seed, or test damage alone`;
-    return isDiskSpent === true
+    if (earlyStop === 'requests')
+      return `expected ${name} to be injected, but the request limit was reached first: raise --request-limit, or reduce --rate`;
+    return earlyStop === 'disk'
       ? `expected ${name} to be injected, but the disk limit was reached first: raise ` +
           '--max-disk, or reduce --rate or --concurrency'
       : `expected ${name} to be injected, but earlier faults were extended until no time was ` +

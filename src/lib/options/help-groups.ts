@@ -29,7 +29,7 @@ const HELP_GROUPS: readonly HelpGroup[] = [
     names: ['bin', 'latency', 'latencyDist', 'topology', 'logStderr'],
   },
   { heading: 'Compose stacks:', names: ['compose', 'services', 'ports', 'dataDir', 'egress'] },
-  { heading: 'Running clusters:', names: ['endpoints', 'kubeconfig'] },
+  { heading: 'Running clusters:', names: ['endpoints', 'kubeconfig', 'requestLimit'] },
   {
     heading: 'Faults in running clusters:',
     names: [

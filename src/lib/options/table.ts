@@ -203,6 +203,12 @@ export const RUN_OPTIONS = {
     affects: 'store',
     help: 'with --endpoints: accept that a kill or an eviction destroys existing data of the cluster',
   },
+  requestLimit: {
+    value: '<n,size>',
+    type: 'number',
+    affects: 'store',
+    help: 'with --endpoints of an S3 store: the most requests and bytes of the whole command, or none (default: 100000,1GiB)',
+  },
   compose: {
     value: '<file>',
     type: 'files',

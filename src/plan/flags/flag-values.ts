@@ -1,7 +1,12 @@
 import { type DurationRange, parseDuration, parseDurationRange } from '../../lib/duration.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
-function invalidValueError(flag: string, text: string, form: string, example: string): Error {
+export function invalidValueError(
+  flag: string,
+  text: string,
+  form: string,
+  example: string,
+): Error {
   return usageError({
     code: 'GONG-E062',
     what: `${flag} ${text} is not ${form}`,

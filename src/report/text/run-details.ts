@@ -34,6 +34,8 @@ export function describeEarlyStop(end: EarlyStopReason): string {
         `stopped at ${at}: ${formatMebibytes(end.usedBytes)} of ${formatMebibytes(end.maxBytes)} ` +
         'written, and the rest is reserved for the results (--max-disk)'
       );
+    case 'requests':
+      return `stopped at ${at}, because the rest of the request limit is reserved for the final reads (--request-limit)`;
     default:
       return assertNever(end);
   }

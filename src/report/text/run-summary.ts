@@ -1,3 +1,4 @@
+import { isStopAtLimit } from '../../results/cluster-log.ts';
 import { describeErrorCount } from '../../analysis/statistics/operation-counts.ts';
 import { formatDuration, formatTimeSinceStart } from '../../lib/duration.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
@@ -42,7 +43,9 @@ export function summarizeMeasurements(run: RunResults): readonly SummaryLine[] {
     ...(load === undefined ? [] : describeLoad(load, run.statistics?.operations.info).slice(1)).map(
       (line) => line.trim(),
     ),
-    ...(outcome?.endedEarly?.type === 'disk' ? [describeEarlyStop(outcome.endedEarly)] : []),
+    ...(outcome?.endedEarly && isStopAtLimit(outcome.endedEarly)
+      ? [describeEarlyStop(outcome.endedEarly)]
+      : []),
     ...exits.filter((exit) => !hasCrashed(exit)).map(describeNodeExit),
     ...describeLingeringDamage(faults),
     ...(outcome?.silentNodes.length
@@ -74,7 +77,7 @@ function summarizeOperations({ statistics, outcome, faults }: RunResults): reado
   const { operations, okPerSecond, rows, counts } = statistics;
   const totals = `${operations.ok} ok, ${operations.fail} fail, ${operations.info} info; ${Math.round(okPerSecond)} ok/s`;
   const stop =
-    outcome?.endedEarly && outcome.endedEarly.type !== 'disk'
+    outcome?.endedEarly && !isStopAtLimit(outcome.endedEarly)
       ? `; ${describeEarlyStop(outcome.endedEarly)}`
       : '';
   const latencies = rows

@@ -12,13 +12,14 @@ import { makeEtcdTarget } from '../etcd/index.ts';
 import { makePostgresTarget } from '../postgres/index.ts';
 import { makeCompatibleProbe } from '../redis/compatible-probe.ts';
 import { makeRedisTarget } from '../redis/index.ts';
+import { makeS3Target } from '../s3/index.ts';
 import { invalidPropertyError } from './definition.ts';
 
 interface ClientSource {
   readonly makeTarget: () => Target;
   /** Replaces a probe that suits only the original store. */
   readonly makeProbe?: () => Target['probe'];
-  /** True if the probe creates the clients' table, so that it must run beside the file's probe. */
+  /** True if the probe creates the clients' table or bucket, so that it must run beside the file's probe. */
   readonly probePreparesStore?: boolean;
   /** True if a store may refuse a request with keys of several shards. */
   readonly mayRefuseBatches?: boolean;
@@ -28,6 +29,7 @@ const CLIENT_SOURCES: Readonly<Record<BuiltInClient['builtIn'], ClientSource>> =
   redis: { makeTarget: makeRedisTarget, makeProbe: makeCompatibleProbe, mayRefuseBatches: true },
   etcd: { makeTarget: makeEtcdTarget },
   postgres: { makeTarget: makePostgresTarget, probePreparesStore: true },
+  s3: { makeTarget: makeS3Target, probePreparesStore: true },
 };
 
 /**
@@ -46,7 +48,7 @@ export function addBuiltInClient(
   const base = source.makeTarget();
   requireSupportedMembers(file, definition, base);
   const { clientSettings = [], isolation, standardPorts, batchLoading, topology } = base;
-  const { sql, asServer } = base;
+  const { sql, asServer, meter, footprint } = base;
   const select = (settings: UnparsedSettingValues, isOfClient: boolean): UnparsedSettingValues =>
     Object.fromEntries(
       Object.entries(settings).filter(([name]) => clientSettings.includes(name) === isOfClient),
@@ -78,6 +80,9 @@ export function addBuiltInClient(
       sql: { ...sql, openSession: (...args) => (configured.sql ?? sql).openSession(...args) },
     }),
     ...(asServer && { asServer: followServerAccess(() => configured.asServer ?? asServer) }),
+    // Objects that a provider bills must be removable, even without a footprint in the file.
+    ...(meter && { meter }),
+    ...(meter && footprint && { footprint: own.footprint ?? { ...footprint, targetFile: file } }),
     hasCustomClients: false,
     functions: definition.functions ?? base.functions,
     // A promise that ignores the read mode must not be applied to a weaker one.

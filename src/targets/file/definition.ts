@@ -61,8 +61,8 @@ const TYPE_PREDICATES_BY_NAME = {
   'list of strings, or function': (value) => isFunction(value) || isArgumentList(value),
   'object of strings, or function': (value) => isFunction(value) || isStringRecord(value),
   "'raft'": (value) => value === 'raft',
-  "'redis', 'etcd' or 'postgres'": (value) =>
-    value === 'redis' || value === 'etcd' || value === 'postgres',
+  "'redis', 'etcd', 'postgres' or 's3'": (value) =>
+    value === 'redis' || value === 'etcd' || value === 'postgres' || value === 's3',
   '{ builtIn } or { command }': isRecord,
   'list of error prefixes': (value) => Array.isArray(value) && value.every(isNonEmptyString),
   'positive integer': (value) => Number.isInteger(value) && Number(value) > 0,
@@ -173,7 +173,7 @@ const CLIENT_PROPERTIES: Record<
 const BUILT_IN_CLIENT_PROPERTIES: Record<
   keyof BuiltInClient,
   keyof typeof TYPE_PREDICATES_BY_NAME
-> = { builtIn: "'redis', 'etcd' or 'postgres'", definiteErrors: 'list of error prefixes' };
+> = { builtIn: "'redis', 'etcd', 'postgres' or 's3'", definiteErrors: 'list of error prefixes' };
 
 type DefinitionWithClient = DriverTargetDefinition | BuiltInClientTargetDefinition;
 

@@ -227,7 +227,7 @@ async function loadWithClient(client: string, change: Readonly<Record<string, st
 test.each([
   [`'redis'`, {}, 'expected: { builtIn } or { command }'],
   [`{ builtin: 'redis' }`, {}, 'client.builtin is not a known member'],
-  [`{ builtIn: 'mongo' }`, {}, "expected: 'redis', 'etcd' or 'postgres'"],
+  [`{ builtIn: 'mongo' }`, {}, "expected: 'redis', 'etcd', 'postgres' or 's3'"],
   [`{ builtIn: 'redis', command: 'x' }`, {}, 'client.command is not a known member'],
   [`{ builtIn: 'redis', definiteErrors: [''] }`, {}, 'client.definiteErrors has the wrong type'],
   [`{ builtIn: 'redis' }`, { promises: '' }, 'promises is missing'],

@@ -102,6 +102,7 @@ export function omitClientMembers({
   clientProtocol: _clientProtocol,
   readServerSettings: _readServerSettings,
   topology: _topology,
+  meter: _meter,
   unconfiguredReadMode: _unconfiguredReadMode,
   ...others
 }: Partial<Target>): Partial<Target> {

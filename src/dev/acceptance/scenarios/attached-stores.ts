@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
 import { requireProgram } from '../../../targets/install/find.ts';
 import { createTempDirectory, formatProcessResult, gong, ROOT } from '../gong.ts';
-import { requireExit } from '../inconclusive.ts';
+import { awaitParts, requireExit } from '../inconclusive.ts';
 import { STORES_DIR } from '../own-stores.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -78,5 +78,33 @@ export const ovsdbHunts: Scenario = {
           existsSync(path.join(directory, 'data')),
       );
     });
+  },
+};
+
+export const objectStores: Scenario = {
+  name: 'object-stores',
+  promise:
+    'target files of at most 30 lines attach MinIO and SeaweedFS with the built-in S3 client; both ' +
+    "keep their listings and objects, and a default run finds MinIO's ignored If-Match",
+  needs: ['s3', 'netns'],
+  async run({ id, isShort, log }) {
+    await using results = await createTempDirectory();
+    const run = async (store: string, flags: string, exit: number): Promise<string> => {
+      const file = `${EXAMPLES_DIR}/${store}.ts`;
+      const lines = readFileSync(file, 'utf8').trimEnd().split('\n').length;
+      must(lines <= TARGET_LINES_MAX, `${file} has ${lines} lines`);
+      const options = `--seed 1 --no-html ${flags}`.split(' ');
+      const args = ['run', '--target', file, '--results-dir', results.path, ...options];
+      const { stdout } = await gong(args, { id, exit });
+      log(`${store} ${flags}: ${stdout.trimEnd().split('\n').at(-1)}`);
+      return stdout;
+    };
+    const load = `--rate 100/s --operation-timeout 10s --duration ${isShort ? 5 : 30}s`;
+    const testMinio = async (): Promise<void> => {
+      const stdout = await run('minio', '--stop-on-violation', 1);
+      must(/absent/.test(stdout), `the diagnosis names no absent key:\n${stdout}`);
+      await run('minio', `--nodes 4 --cluster netns --workload listing ${load}`, 0);
+    };
+    await awaitParts([testMinio(), run('seaweedfs', `--workload register,listing ${load}`, 0)]);
   },
 };
