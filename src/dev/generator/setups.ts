@@ -37,11 +37,16 @@ export interface Setup extends Combination {
   readonly conduct: Conduct;
   /** If true, the client omits each value that has a default. */
   readonly isTerse: boolean;
+  /** Whether the target has `delete` for a workload that does not need it. */
+  readonly canDelete: boolean;
+  /** How the client of a correct store rejects a compare-and-set of an absent key. */
+  readonly rejection: 'fail' | 'throw' | 'decline' | 'none';
   /** The options of `gong run`, apart from those that declare the promise. */
   readonly options: GivenOptions;
 }
 
 const STEP_SETTINGS = ['workload.rangeShare=0.2', 'workload.waitShare=0.1'];
+const REJECTIONS = ['fail', 'throw', 'decline', 'none', 'none', 'none'] as const;
 const MICROSECOND = 1_000;
 const LATENCIES_NS = [5 * MICROSECOND, 200 * MICROSECOND, 3 * MILLISECOND, 30 * MILLISECOND];
 /** On a slower store, the clients fall behind the rate, and no longer start in pairs. */
@@ -134,7 +139,7 @@ export function drawSetup(combination: Combination, seed: string): Setup {
   const needsKills =
     bug?.needsKills ?? (loss !== undefined && (bug === undefined || random.float() < 0.5));
   // A few hundred operations meet a race only by luck, unless they come in the pairs of a dense open loop.
-  const isRace = bug?.name === 'racy-updates';
+  const isRace = bug?.name === 'racy-updates' || bug?.name === 'create-race';
   const mayHaveFaults = injectsFaults(command) && !isRace;
   const hasFaults = mayHaveFaults && (needsKills || random.float() < 0.25);
   const startsNodes = hasFaults || !['run', 'check', 'stale'].includes(command);
@@ -150,6 +155,7 @@ export function drawSetup(combination: Combination, seed: string): Setup {
     : random.pick(['kill', ...others]);
   const latencyNs = Math.min(random.pick(LATENCIES_NS), isRace ? RACE_LATENCY_NS_MAX : Infinity);
   const isClosedLoop = !hasFaults && latencyNs === SLOW_LATENCY_NS && random.float() < 0.5;
+  const ofAbsentKeys = workload.testsAbsentKeys === true ? random.fork('absent-keys') : undefined;
   return {
     ...combination,
     seed,
@@ -164,6 +170,8 @@ export function drawSetup(combination: Combination, seed: string): Setup {
       latencyNs,
     },
     isTerse: random.float() < 0.5,
+    canDelete: ofAbsentKeys?.pick([false, true, true]) === true,
+    rejection: bug === undefined ? (ofAbsentKeys?.pick(REJECTIONS) ?? 'none') : 'none',
     options: {
       workload: workload.name,
       seed: String(random.integer(1, 1e9)),

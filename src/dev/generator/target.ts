@@ -1,8 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
+import { asArrayOrEmpty } from '../../../checker/internal.ts';
 import { findStoreModel } from '../../../workloads/testing/objects.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 import type { Completion, Invocation } from '../../contracts/client.ts';
-import type { ConsistencyPromise, Target, TargetDefinition } from '../../contracts/target.ts';
+import type {
+  Answer,
+  ConsistencyPromise,
+  Target,
+  TargetDefinition,
+} from '../../contracts/target.ts';
 import { OPTIONAL_STEPS } from '../../contracts/transaction-steps.ts';
 import { isReadOnly } from '../../harness/testing/fake-data.ts';
 import {
@@ -42,7 +48,7 @@ function describeTarget(setup: Setup) {
     declaration === 'read-mode' ? { strict, [WEAK_READ_MODE]: promise } : { default: promise };
   const members = {
     name: TARGET_NAME,
-    functions,
+    functions: setup.canDelete ? [...functions, 'delete'] : functions,
     nodes: countNodes(setup),
     readModes: Object.keys(byMode),
     hasLeader: topology === 'consensus',
@@ -79,6 +85,7 @@ export function adaptTarget(setup: Setup, store: FakeStore, code: UserCodeBounda
 function defineTarget(setup: Setup, store: FakeStore): TargetDefinition {
   const [{ topology, isTerse }, { members, byMode }] = [setup, describeTarget(setup)];
   const [primary] = store.nodes;
+  const written = new Set<string | undefined>();
   return {
     ...members,
     promises: ({ readMode }) => defined(byMode[readMode], 'unknown read mode'),
@@ -95,6 +102,8 @@ function defineTarget(setup: Setup, store: FakeStore): TargetDefinition {
       const client = store.client(node, findStoreModel(options));
       return {
         async invoke(invocation, deadlineNs) {
+          const rejection = rejectAbsentKey(setup, invocation, written);
+          if (rejection !== undefined) return rejection;
           const completion = await performOptionalSteps(invocation, (plain) =>
             topology === 'replicas' && node !== primary && !isReadOnly(plain)
               ? store.refuse('read-only')
@@ -106,6 +115,19 @@ function defineTarget(setup: Setup, store: FakeStore): TargetDefinition {
       };
     },
   };
+}
+
+/** Like a client of an earlier release, which never had to compare an absent key. */
+function rejectAbsentKey(
+  { rejection }: Setup,
+  { f, key, value }: Invocation,
+  written: Set<string | undefined>,
+): Answer | undefined {
+  if (f === 'write') written.add(key);
+  if (f !== 'cas' || (asArrayOrEmpty(value)[0] !== null && written.has(key))) return undefined;
+  if (rejection === 'throw') throw new TypeError(`${key} has no version`);
+  if (rejection === 'fail') return { type: 'fail', error: `${key} not found` };
+  return rejection === 'decline' ? { type: 'ok', applied: false } : undefined;
 }
 
 /** A poll names its logs without the prefix of the run, which Maelstrom nodes never get. */

@@ -48,7 +48,7 @@ export function addBuiltInClient(
   const base = source.makeTarget();
   requireSupportedMembers(file, definition, base);
   const { clientSettings = [], isolation, standardPorts, batchLoading, topology } = base;
-  const { sql, asServer, meter, footprint } = base;
+  const { sql, asServer, registerRequests, meter, footprint } = base;
   const select = (settings: UnparsedSettingValues, isOfClient: boolean): UnparsedSettingValues =>
     Object.fromEntries(
       Object.entries(settings).filter(([name]) => clientSettings.includes(name) === isOfClient),
@@ -85,6 +85,7 @@ export function addBuiltInClient(
     ...(meter && footprint && { footprint: own.footprint ?? { ...footprint, targetFile: file } }),
     hasCustomClients: false,
     functions: definition.functions ?? base.functions,
+    ...(definition.functions === undefined && registerRequests && { registerRequests }),
     // A promise that ignores the read mode must not be applied to a weaker one.
     readModes: definition.readModes ?? base.readModes.slice(0, 1),
     clientSettings: [...clientSettings, ...(own.clientSettings ?? [])],
