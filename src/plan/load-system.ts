@@ -96,7 +96,7 @@ export async function loadSystem(
     requestLimit: applyRequestLimit(
       flags.requestLimit,
       target,
-      endpoints !== undefined && !storesNothing,
+      !clusterKind.startsNodes && !storesNothing,
     ),
     unsupportedFaults: new Map(
       [

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { shareAllowances } from '../lib/processes/shared-allowance.ts';
+import { UserError } from '../lib/user-error.ts';
 import { applyRequestLimit } from '../plan/flags/request-limit-flag.ts';
 import { makeEtcdTarget } from './etcd/index.ts';
 import { SharedRequestMeter } from './request-meter.ts';
@@ -18,8 +19,8 @@ function countAdmitted(meters: readonly SharedRequestMeter[], sent: number, rece
     try {
       meters[count % meters.length]?.admit(sent)(received);
     } catch (error) {
-      expect(error).toMatchObject({ code: 'GONG-E921' });
-      return count;
+      if (error instanceof UserError && error.code === 'GONG-E921') return count;
+      throw error;
     }
   }
 }

@@ -14,7 +14,8 @@ const { workload: _, ...FLAGS } = SAMPLE_PARSED_RUN_FLAGS;
 test.each([...TARGETS.keys()].filter((name) => name !== 'kubernetes'))(
   'the plan of a run on a running %s names a prefix that later runs recognize',
   async (target) => {
-    const config = await planFlat({ ...FLAGS, target, endpoints });
+    const set = target === 's3' ? ['s3.bucket=data'] : [];
+    const config = await planFlat({ ...FLAGS, target, endpoints, set });
     const { keyPrefix = '' } = config;
     expect(findRunPrefix(`${keyPrefix}k1`)).toBe(keyPrefix);
     expect(describePlan(config)).toMatch(

@@ -26,6 +26,7 @@ const DEFAULTS = [
   ['cockroachdb', 'postgres://127.0.0.1:26001', 'default'],
   ['yugabytedb', 'postgres://127.0.0.1:26001', 'default'],
   ['tidb', 'mysql://127.0.0.1:26001', 'default'],
+  ['s3', 'http://127.0.0.1:26001/data', 'default'],
 ] as const;
 
 test('the table of read modes lists every built-in target that has registers', () => {

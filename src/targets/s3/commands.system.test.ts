@@ -54,7 +54,6 @@ test.each([
     expect(output).toMatch(pattern);
     expect(code, output).toBe(exit);
     expect(store.requests.length).toBeGreaterThan(0.45 * limit);
-    if (name === 'run') expect(await perform('remove-keys results', 1)).toMatchObject({ code: 64 });
     const removal = await perform('remove-keys results', 100);
     expect(removal.code, removal.output).toBe(0);
     expect([...store.objects.keys()]).toEqual(FOREIGN);
@@ -68,7 +67,9 @@ test('a target file with the built-in client has the limit too, and its objects 
   const run = await perform(`run ${S3.replace('s3', './s3.ts')} --duration 10m --no-html`, 1000);
   expect(run.code, run.output).toBe(0);
   expect(run.output).toMatch(/gong remove-keys \S+ --target \.\/s3\.ts/);
-  await perform('remove-keys results --target ./s3.ts', 10);
+  const removal = 'remove-keys results --target ./s3.ts';
+  expect(await perform(removal, 2)).toMatchObject({ code: 64 });
+  expect(await perform(removal, 10)).toMatchObject({ code: 0 });
   expect([...store.objects.keys()]).toEqual(FOREIGN);
 });
 
