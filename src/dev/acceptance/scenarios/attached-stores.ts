@@ -3,7 +3,8 @@ import path from 'node:path';
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
 import { requireProgram } from '../../../targets/install/find.ts';
 import { createTempDirectory, formatProcessResult, gong, ROOT } from '../gong.ts';
-import { awaitParts, requireExit } from '../inconclusive.ts';
+import { requireExit } from '../inconclusive.ts';
+import { awaitParts } from '../concurrency.ts';
 import { STORES_DIR } from '../own-stores.ts';
 import { must, type Scenario } from '../scenario.ts';
 
