@@ -6,7 +6,6 @@ export const target: BuiltInClientTargetDefinition = {
   client: { builtIn: 's3' },
   promises: () => ({ consistency: 'linearizable' }),
   nodes: 1,
-  survives: ['partition', 'kill', 'pause', 'power'],
   isHeavy: true,
   startNsMax: 90e9,
   launch({ host, clientPort, dataDir, nodes }) {
