@@ -1,4 +1,4 @@
-import { listEffects } from '../../contracts/fault-effects.ts';
+import { crashesVictimsAtOnce, listEffects } from '../../contracts/fault-effects.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type {
   Nemesis,
@@ -55,7 +55,7 @@ export interface NemesisRunnerOptions extends InjectionDependencies {
   readonly nemeses: ReadonlyMap<string, Nemesis>;
   readonly plan: readonly PlannedFault[];
   readonly log: (event: ClusterEvent) => void;
-  /** No generated fault starts after this time. Scheduled faults are exempt. */
+  /** No generated or optional fault starts after this time. */
   readonly latestNs: number;
   /** If present, the faults that reach the end of the load last until the last update. */
   readonly ending?: LoadEnding | undefined;
@@ -111,6 +111,7 @@ export class NemesisRunner {
   /** The faults from the start of their injection to the end of their heal. */
   readonly #started = new Set<ActiveFault>();
   #membershipChangedNs = -Infinity;
+  #clusterCrashedNs = -Infinity;
   readonly #due = new Set<DueFault>();
   readonly #processes: SharedProcessControl;
   readonly #prevented = new PreventedOverlaps();
@@ -168,6 +169,11 @@ export class NemesisRunner {
   /** Whether the last fault that waited for a failover saw none, and the leader never changed. */
   get hasWaitedInVain(): boolean {
     return lacksFailover(this.#failovers, this.#options.observer);
+  }
+
+  /** When a fault last crashed all nodes at once; `-Infinity` if none has. */
+  get clusterCrashedNs(): number {
+    return this.#clusterCrashedNs;
   }
 
   /** When the last membership fault healed; `Infinity` while one is under way. */
@@ -326,9 +332,14 @@ export class NemesisRunner {
     if (atNs <= latestNs) {
       await clock.sleep(Math.max(0, atNs - clock.now()), signal);
       if (isLast) await this.#options.ending?.prepareFault();
+      // A short fault may have fallen between two periodic probes.
+      const isUnseen = (node: NodeId): boolean =>
+        observer.status(node) !== undefined &&
+        !observer.hasRespondedSince(node, this.#endedNs.stopping);
+      await observer.probeNodes(this.#options.cluster.nodes.filter(isUnseen));
       // Wait for recovery from the last fault, whose effects could pass as evidence for this one.
       const leftNs = Math.min(CLUSTER_SETTLE_TIMEOUT_NS, latestNs - clock.now());
-      await observer.waitUntil(() => observer.isSettled(), leftNs, signal);
+      await observer.waitUntilSettled(leftNs, signal);
     }
     if (signal.aborted || atNs > latestNs) return this.#recordSkippedFault(step);
     await this.#chooseVictimsAndExecute(step, signal);
@@ -364,8 +375,10 @@ export class NemesisRunner {
       // The faults after an extended one keep their distance to it.
       const delayNs = Math.max(round.delayNs, this.#laneDelaysNs.get(planned.lane) ?? 0);
       const leadNs = beganNs + planned.atNs + delayNs - clock.now();
-      if (planned.isOptional === true && -leadNs > OPTIONAL_FAULT_DELAY_NS_MAX)
-        return this.#recordSkippedFault(step);
+      const ownLatestNs = (planned.round ?? 0) === 0 ? planned.latestNs : undefined;
+      const latestNs = Math.min(this.#options.latestNs, beganNs + (ownLatestNs ?? Infinity));
+      const isLate = -leadNs > OPTIONAL_FAULT_DELAY_NS_MAX || clock.now() > latestNs;
+      if (planned.isOptional === true && isLate) return this.#recordSkippedFault(step);
       await clock.sleep(Math.max(0, leadNs), signal);
       const waitNs = Math.min(waitLimitNs(step), this.#options.latestNs - clock.now());
       const hasGoal =
@@ -375,7 +388,7 @@ export class NemesisRunner {
       // The majority cannot reach a goal while the victim of the previous fault is still rejoining.
       if (hasGoal && this.#laneDelaysNs.has(planned.lane)) {
         await observer.probeAllNodes();
-        await observer.waitUntil(() => observer.isSettled(), waitLimitNs(step), signal);
+        await observer.waitUntilSettled(waitLimitNs(step), signal);
       }
       const candidate = planned.on && (await this.triggers.waitFor(planned.on, waitNs, signal));
       if (planned.afterNs !== undefined) await clock.sleep(planned.afterNs, signal);
@@ -402,7 +415,7 @@ export class NemesisRunner {
     if (earlier.length === 0) return { atNs, delayNs: 0 };
     await this.#restoration;
     await observer.probeAllNodes();
-    await observer.waitUntil(() => observer.isSettled(), CLUSTER_SETTLE_TIMEOUT_NS, signal);
+    await observer.waitUntilSettled(CLUSTER_SETTLE_TIMEOUT_NS, signal);
     // The next election could end a stall before it is reported.
     await beforeRound?.(signal);
     const plannedEndNs = Math.max(...earlier.map((one) => one.atNs + one.durationNs));
@@ -503,7 +516,7 @@ export class NemesisRunner {
     signal: AbortSignal,
     options: NemesisRunnerOptions,
   ): Promise<void> {
-    const { clock, log, recordEvent, cluster, onStateAtRisk } = options;
+    const { clock, log, recordEvent, cluster, observer, onStateAtRisk } = options;
     const { planned, fault, nemesis, shape, effects } = step;
     const hit = { ...chosen, resolved: applyStrength(nemesis, chosen.resolved, planned) };
     const { victims, value } = hit.resolved;
@@ -525,6 +538,8 @@ export class NemesisRunner {
     };
     const markActive = (): Disposable => {
       if (isLast) options.ending?.watchFault(victims);
+      if (crashesVictimsAtOnce(effects) && observer.voters.every((one) => victims.includes(one)))
+        this.#clusterCrashedNs = clock.now();
       this.#active.add(active);
       return { [Symbol.dispose]: () => void this.#active.delete(active) };
     };
