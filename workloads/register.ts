@@ -31,7 +31,7 @@ export const register: Workload = {
   finds: 'stale reads, lost writes, a compare-and-set that applies twice or despite a mismatch',
   model: 'cas-register',
   functions: ['read', 'write', 'cas'],
-  mutations: ['write', 'cas', 'delete'],
+  mutations: ['write', 'cas'],
   testsAbsentKeys: true,
   settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING, LARGE_SHARE_SETTING],
   effects: registerEffects,

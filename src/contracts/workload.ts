@@ -219,7 +219,7 @@ export interface Workload {
   readonly needsListedModel?: boolean;
   /** Whether one transaction may write several keys. A hunt prefers such workloads. */
   readonly writesSeveralKeys?: boolean;
-  /** Whether the generator uses `absentKeyRequests`. It may then produce `delete`, which `functions` omits. */
+  /** Whether the generator uses `absentKeyRequests`. A plan with deletes adds them only to `mutations`. */
   readonly testsAbsentKeys?: boolean;
   /** Whether a counter also decreases, so that a sum does not show which updates it includes. */
   readonly hasDecrements?: boolean;

@@ -201,10 +201,12 @@ function planWorkload(
     (flags.allowDocumented === true &&
       (readsSettingsAfterStart(system) || documented.weaknesses.length > 0)) ||
     known.length > 0;
+  const absentKeys = planAbsentKeys(inputs, system, workload, lag.load?.outlivesLag === 'always');
+  const deletes = absentKeys?.requests.includes('delete') === true;
   return {
     ...choice,
     ...isolationCheck,
-    workload,
+    workload: deletes ? { ...workload, mutations: [...workload.mutations, 'delete'] } : workload,
     promise,
     model: selectModel(workload, promise),
     allowance,
@@ -213,7 +215,7 @@ function planWorkload(
       ...lag.load,
       ...(load.polling && shards && { polling: { ...load.polling, shards } }),
     },
-    absentKeys: planAbsentKeys(inputs, system, workload, lag.load?.outlivesLag === 'always'),
+    absentKeys,
     limits: extendFinalReads(system.roundTrips, {
       ...rules.limits,
       // A target that admits stale reads gets more time to converge.

@@ -300,7 +300,7 @@ test.each<[claim: string, history: string, expected: RegExp, flags?: Flags]>([
   ],
   [
     'mixed functions suggest a mapping',
-    table('op,value', 'write,4', 'delete,'),
+    table('op,value', 'write,4', 'get,4'),
     /^64 .*--mapping.*"write":"put"/s,
   ],
   [
