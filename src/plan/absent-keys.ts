@@ -24,7 +24,7 @@ export function planAbsentKeys(
   workload: Workload,
   limitsStaleness: boolean,
 ): AbsentKeyPlan | undefined {
-  const isTest = (purpose === 'test' || purpose === 'trial') && flags.measuresLag !== true;
+  const isTest = purpose === 'test' || purpose === 'trial';
   if (workload.testsAbsentKeys !== true || !(flags.absentKeys ?? isTest)) return undefined;
   const hasCustomClients = target.hasCustomClients === true;
   // A driver inherits the other members of the built-in target whose nodes it uses.

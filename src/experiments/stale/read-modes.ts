@@ -102,7 +102,7 @@ export async function compareReadModes(
     let why: string | undefined;
     const { exit, directory } = await perform(
       {
-        options: { ...shared, readMode, seed },
+        options: { ...shared, readMode, seed, absentKeys: false },
         hooks: { view: makeMeasuringView(control) },
       },
       nestControl(control),
