@@ -61,6 +61,7 @@ export async function runProbe(
     workload: visibility.name,
     ...omitOptions(pickOptions(given, listOptionsIn('stale')), ['json']),
     allowDocumented: true,
+    ...(given.workload !== undefined && { absentKeys: false }),
   };
   // As an option, the mode becomes part of the command that repeats the run.
   const readMode = await findProbeReadMode(resolveRunFlags({ options }));

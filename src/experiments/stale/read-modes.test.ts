@@ -13,6 +13,6 @@ test('each run records the options of gong stale, also those whose value is "sta
     return { exit: 0 };
   });
   expect(recorded).toEqual([
-    { suite: 'stale', resultsDir: results.path, readMode: 'stale', seed: '7' },
+    { suite: 'stale', resultsDir: results.path, readMode: 'stale', seed: '7', absentKeys: false },
   ]);
 });
