@@ -80,6 +80,23 @@ test('an invalid result of the client counts as a refusal', async () => {
   expect(omitted).toEqual([{ request: 'delete', why: expect.stringContaining('be an object') }]);
 });
 
+test.each([
+  ['a refusal', () => REFUSED, []],
+  ['an invalid result', () => expect.unreachable(), ['create']],
+])(
+  'if the create of an existing key gets %s, creates are tested unless that would end the run',
+  async (_, answer, expected) => {
+    const created = new Set<string | undefined>();
+    const { omitted } = await runProbe((one) => {
+      if (!isCreate(one)) return undefined;
+      if (created.has(one.key)) return answer();
+      created.add(one.key);
+      return undefined;
+    });
+    expect(omitted.map(({ request }) => request)).toEqual(expected);
+  },
+);
+
 test('a condition that is wrongly applied is tested, so that the history shows it', async () => {
   const { understood } = await runProbe(({ f }) => (f === 'cas' ? DONE : undefined));
   expect(understood).toEqual(ALL);

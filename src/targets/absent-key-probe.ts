@@ -121,23 +121,29 @@ export class AbsentKeyProbe {
     const { values = Infinity, hasWeakReads } = this.#options;
     const [first, second] = [1 % values, 2 % values];
     if (request === 'expect') return expectOk('cas', await send('cas', [first, second]));
-    if (request !== 'create') {
-      if ((await send('write', first)).type !== 'ok') return { type: 'disturbed' };
-      const deleted = expectOk('delete', await send('delete', null));
-      if (deleted.type !== 'understood') return deleted;
-    }
-    if (request !== 'delete') {
-      const created = await send('cas', [null, second]);
-      const isDeclined = created.type === 'ok' && created.applied === false;
-      return isDeclined ? failed('cas returned applied: false') : expectOk('cas', created);
-    }
+    if (request === 'create') return tryCreate(send, second);
+    if ((await send('write', first)).type !== 'ok') return { type: 'disturbed' };
+    const deleted = expectOk('delete', await send('delete', null));
+    if (deleted.type !== 'understood') return deleted;
+    if (request === 'recreate') return tryCreate(send, second);
     // A stale read would find the key absent although the delete has left it.
     const [f, value] = hasWeakReads ? ['cas', [first, second]] : ['read', null];
     const after = await send(f, value);
     if (after.type !== 'ok') return expectOk(`the next ${f}`, after);
-    const isGone = hasWeakReads ? after.applied === false : after.value === null;
-    return isGone ? { type: 'understood' } : failed(`the next ${f} still found a value`);
+    if (hasWeakReads ? after.applied !== false : after.value !== null)
+      return failed(`the next ${f} still found a value`);
+    await send('delete', null);
+    return { type: 'understood' };
   }
+}
+
+/** The repetition, like that of a delete, may have any outcome. Only an invalid result would end a run. */
+async function tryCreate(send: Send, value: number): Promise<Attempt> {
+  const created = await send('cas', [null, value]);
+  if (created.type !== 'ok') return expectOk('cas', created);
+  if (created.applied === false) return failed('cas returned applied: false');
+  await send('cas', [null, value]);
+  return { type: 'understood' };
 }
 
 /** A hunt prints each note once, so the text must not vary with the key. */
