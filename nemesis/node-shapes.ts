@@ -110,6 +110,7 @@ export function makeVictimSelectionShapes(options: NodeShapesOptions): readonly 
       shape: choice.shape,
       about: choice.about,
       hitsLeader,
+      ...(choice.shape === 'all' && { strikesAll: true }),
       ...(isLeader && { needsLeader: true }),
       ...(choice === FOLLOWER_SELECTION && { needsLeader: true, isOnlyByName: true }),
       nodesMin: Math.max(nodesMin, choice.nodesMin),

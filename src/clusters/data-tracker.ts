@@ -84,7 +84,10 @@ export abstract class DataTracker implements DataLocator {
       await this.#inspect(node);
       const files = this.#filesOf(node);
       const newest = [...files.changed].toSorted((a, b) => b[1] - a[1]).slice(0, WATCHED_FILES_MAX);
-      const own = files.hasData ? [] : newest.map(([path]) => path);
+      // A recovery that a crash has interrupted may have read only some of the files.
+      const isUnread = (path: string): boolean =>
+        this.#watched.has(toPattern(path)) && !this.wasRead(path);
+      const own = newest.map(([path]) => path).filter((path) => !files.hasData || isUnread(path));
       const paths = [...own, ...(await this.listSuspects(node))];
       if (paths.length === 0) return;
       files.watch = await this.watchReads(node, paths);

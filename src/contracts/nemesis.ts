@@ -233,6 +233,8 @@ export interface NemesisShape {
    * shape, the kind includes it despite `isOnlyByName`.
    */
   readonly impliesKind?: boolean;
+  /** True if the victims are all voters. */
+  readonly strikesAll?: boolean;
   /** True if the fault waits for a file operation, which needs the capability `storage`. */
   readonly isAtSite?: boolean;
   /** True if only a cluster with link proxies can inject the shape. */

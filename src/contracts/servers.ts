@@ -2,9 +2,12 @@ import type { NodeId } from './names.ts';
 
 /** A server that a service uses, such as `{ target: 'postgres', init: './schema.sql' }`. */
 export interface ServerDefinition {
-  /** A built-in target, as in `--target`: `redis` or `postgres@18`. */
+  /**
+   * A built-in target, such as `redis` or `postgres@18`, or the path of a target file with `launch` and without
+   * `uses` or `roles`. A hunt kills or pauses the server of a file only if the file `survives` that.
+   */
   readonly target: string;
-  /** The number of nodes of the server. The default is 1. */
+  /** The number of nodes of the server. The default is `nodes` of its target file, or 1. */
   readonly nodes?: number;
   /** The target's settings without its name, such as `{ fsync: 'never' }`. `--set` takes precedence. */
   readonly set?: Readonly<Record<string, string>>;
@@ -27,7 +30,7 @@ export interface ServerCommand {
 
 /** The address of a server for one instance. Gong can disturb the link behind it. */
 export interface ServerAddress {
-  /** The URL of the server's first node, such as `postgres://gong@127.0.0.1:10462/gong`. */
+  /** The URL of the server's first node, such as `postgres://gong@127.0.0.1:10462/gong`. A target file has `http://HOST:PORT`, or the URL of its built-in client. */
   readonly url: string;
   /** The URL of each node. */
   readonly urls: readonly string[];
@@ -74,6 +77,7 @@ export interface UsedServer {
   readonly nodes: readonly NodeId[];
   /** Whether the server keeps its acknowledged writes in a kill, with the settings of this run. */
   readonly survivesKill: boolean;
+  readonly survivesPause: boolean;
   readonly exitOnOutage: boolean;
 }
 
@@ -87,12 +91,6 @@ export interface UsedServers {
    * @throws UserError if a server does not start in time, or rejects its script
    */
   prepare(cluster: StartedServers, signal: AbortSignal | undefined): Promise<void>;
-  /** Waits until the instance serves or exits. The wait is bounded, because the instance may need its peers. */
-  awaitFirstInstance(
-    node: NodeId,
-    cluster: StartedServers,
-    signal: AbortSignal | undefined,
-  ): Promise<void>;
   isServing(role: string, cluster: Pick<StartedServers, 'url'>): Promise<boolean>;
 }
 
@@ -113,4 +111,13 @@ export function isLeaderlessService(target: {
   readonly hasLeader?: boolean;
 }): boolean {
   return target.servers !== undefined && target.hasLeader !== true;
+}
+
+/** Whether the nodes are equals that keep their data in one place, so that none takes over from another. */
+export function hasCommonData(
+  target: Parameters<typeof isLeaderlessService>[0] & { readonly sharesDataDir?: boolean },
+): boolean {
+  return (
+    isLeaderlessService(target) || (target.sharesDataDir === true && target.hasLeader !== true)
+  );
 }

@@ -28,7 +28,7 @@ export interface LaunchRequest {
   readonly node: NodeId;
   /** An id that is shared by all nodes of a cluster and differs between clusters. */
   readonly clusterId: string;
-  /** The node's private data directory, which survives restarts. */
+  /** The node's data directory, which survives restarts. It is private, unless the target has `sharesDataDir`. */
   readonly dataDir: string;
   /** The address on which the node must listen. */
   readonly host: string;
@@ -539,6 +539,11 @@ export interface TargetTraits {
    * to the data directory.
    */
   readonly dataFiles?: readonly string[] | undefined;
+  /**
+   * True if all nodes get the same `dataDir`, as processes that open one database file. The first node
+   * starts alone. Requires `--cluster local` or `netns`, and [limits the faults](storage-faults.md#a-shared-data-directory).
+   */
+  readonly sharesDataDir?: boolean;
   /** The settings that a hunt applies unless `--set` overrides them. Requires `resolveSettings`. */
   readonly huntSettings?: HuntSettings | undefined;
   /**

@@ -18,7 +18,7 @@ import { namesProgram, parseNamedVersion } from './named-version.ts';
 import { splitSetting } from './flags/flag-values.ts';
 import { DEFAULT_RUN_FLAGS, type RunFlags } from '../lib/options/values.ts';
 import { flagOfOption } from '../lib/options/command-line.ts';
-import { loadServers } from './service/servers.ts';
+import { loadServers, type Server } from './service/servers.ts';
 import { makeServiceTarget } from './service/target.ts';
 
 export interface FoundTarget {
@@ -91,21 +91,29 @@ export async function findTarget(
     const adapted = adaptTargetToUserNodes(target, '--start', file !== undefined);
     target = { ...adapted, ...buildStartMembers(start, (given) => adapted.resolveSettings(given)) };
   }
-  if (file !== undefined) target = addUsedServers(target, file, kind);
+  const servers = file === undefined ? [] : await loadUsedServers(file, kind, flags.moduleScope);
+  if (servers.length > 0) target = makeServiceTarget(target, servers, settings);
   return {
     target,
     isUserTarget: file !== undefined || isDriverAlone || start !== undefined,
     namedVersion: file === undefined ? parseNamedVersion(flags, kind) : undefined,
     targetCode: file?.code,
-    uncaughtError: () => file?.code.uncaughtError ?? driver?.protocolError(),
+    uncaughtError: () =>
+      file?.code.uncaughtError ??
+      servers.map(({ code }) => code?.uncaughtError).find(Boolean) ??
+      driver?.protocolError(),
   };
 }
 
 /** The servers of a running cluster or of a Compose file are the user's. */
-function addUsedServers(target: Target, { uses, code }: LoadedTarget, kind: ClusterKind): Target {
+async function loadUsedServers(
+  { uses, code }: LoadedTarget,
+  kind: ClusterKind,
+  moduleScope: string | undefined,
+): Promise<readonly Server[]> {
   if (Object.keys(uses).length === 0 || !kind.startsNodes || kind.isUserConfigured === true)
-    return target;
-  if (kind.runsLocalPrograms) return makeServiceTarget(target, loadServers(code.file, uses));
+    return [];
+  if (kind.runsLocalPrograms) return loadServers(code.file, uses, moduleScope);
   throw usageError({
     code: 'GONG-E960',
     what: `${kind.flag} cannot start the servers that ${code.file} uses`,

@@ -13,6 +13,7 @@ const DAY_S = 86_400;
 async function findData(
   changed: readonly string[],
   onStart: (at: (name: string) => string) => void,
+  restarts = 1,
 ) {
   using scratch = fs.mkdtempDisposableSync(path.join(tmpdir(), 'gong-'));
   const at = (name: string) => path.join(scratch.path, n1, name);
@@ -30,15 +31,20 @@ async function findData(
   };
   const processes = { pid: () => 7, kill: async () => {}, start } as unknown as ProcessControl;
   const allowExits = () => new DisposableStack();
-  const locator = new DirectoryDataLocator(scratch.path, {
-    processes,
-    isShuttingDown: false,
-    allowExits,
-  });
+  const locator = new DirectoryDataLocator(
+    { dataDir: scratch.path },
+    {
+      processes,
+      isShuttingDown: false,
+      allowExits,
+    },
+  );
   await locator.markLoadStart();
   for (const name of changed) write(name, 1);
-  await locator.watchRestart(n1);
-  await start();
+  for (let i = 0; i < restarts; i++) {
+    await locator.watchRestart(n1);
+    await start();
+  }
   return await locator.findData({ groups: [[n1]], waitUntilReady: async () => {} });
 }
 
@@ -54,6 +60,12 @@ describe.runIf(process.platform === 'linux' && updatesAccessTimes(tmpdir()))('a 
       fs.rmSync(at('journal'));
     });
     expect(data.nodes).toEqual([n1]);
+  });
+
+  test('holds data if only the restart after an interrupted recovery reads it', async () => {
+    const unread = ['db', 'wal'];
+    const data = await findData([...unread], (at) => fs.readFileSync(at(unread.shift() ?? '')), 2);
+    expect(data.unreadFiles).toEqual([]);
   });
 
   test('holds no data if no restart reads it, or if only restarts change it', async () => {

@@ -5,26 +5,27 @@ import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { NodeId } from '../../contracts/names.ts';
 import { FILE_HEAD_BYTES, mayHoldData } from '../../lib/data-files.ts';
+import { type DataLayout, locateData } from '../data-layout.ts';
 import { DataTracker, type DiskOwners, type ListedFile, type ReadWatch } from '../data-tracker.ts';
 import { openPath } from '../storage/open-path.ts';
 
 /** Finds the data in the directories of nodes on this machine. */
 export class DirectoryDataLocator extends DataTracker {
-  readonly #dataDir: string;
+  readonly #layout: DataLayout;
   #showsReads = true;
 
-  constructor(dataDir: string, owners: DiskOwners) {
+  constructor(layout: DataLayout, owners: DiskOwners) {
     super(owners);
-    this.#dataDir = dataDir;
+    this.#layout = layout;
   }
 
   async markLoadStart(): Promise<void> {
-    this.#showsReads = updatesAccessTimes(this.#dataDir);
+    this.#showsReads = updatesAccessTimes(this.#layout.dataDir);
     this.loadStartMs = Date.now();
   }
 
   protected async listFiles(node: NodeId): Promise<readonly ListedFile[]> {
-    const root = path.join(this.#dataDir, node);
+    const root = locateData(this.#layout, node);
     const listed: ListedFile[] = [];
     for await (const [file, { atimeMs, mtimeMs }] of walkFiles(root)) {
       const name = path.relative(root, file);
@@ -39,7 +40,7 @@ export class DirectoryDataLocator extends DataTracker {
   protected async watchReads(node: NodeId, paths: readonly string[]): Promise<ReadWatch> {
     const files = paths.flatMap((name) => {
       try {
-        const fd = openPath(path.resolve(this.#dataDir, node, name), { follows: false });
+        const fd = openPath(path.resolve(locateData(this.#layout, node), name), { follows: false });
         return { name, fd, before: fs.fstatSync(fd) };
       } catch {
         // The node has removed the file, or a power failure has.

@@ -1,11 +1,11 @@
 import { mkdirSync } from 'node:fs';
-import path from 'node:path';
 import type { UpgradeVersionPair } from '../../contracts/machine.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import { listServerNodes, type StartedServers, type UsedServers } from '../../contracts/servers.ts';
 import type { LaunchableTarget, LaunchSpec, NodeAddresses } from '../../contracts/target.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
+import { type DataLayout, locateData, namesOneDirectory } from '../data-layout.ts';
 import { buildAddressFields, nameNodes } from '../launch-request.ts';
 import type { StorageSetup } from '../storage/protocol.ts';
 import { requireFilterSupport } from '../native/support.ts';
@@ -37,6 +37,12 @@ export interface LocalClusterOptions {
   readonly servers?: UsedServers | undefined;
   /** The parent of each node's data directory. It is created if missing. */
   readonly dataDir: string;
+  /** See `Target.sharesDataDir`. By default, the commands of the nodes decide. */
+  readonly sharesDataDir?: boolean | undefined;
+  /** If present, one node starts alone, and the others follow when the result resolves. */
+  readonly awaitFirstNode?:
+    | ((node: NodeId, cluster: StartedServers, signal?: AbortSignal) => Promise<void>)
+    | undefined;
   /** The directory for `<node>.log` and `supervisor.log`. It is created if missing. */
   readonly logDir: string;
   readonly settings: Readonly<Record<string, string>>;
@@ -117,31 +123,36 @@ export async function launchClusterAt(
   );
   await using opening = new AsyncDisposableStack();
   opening.use(claimed);
+  const { dataDir, sharesDataDir } = options;
+  const own = nameNodes(options.nodes + (options.spares ?? 0));
+  const listSharers = (isShared = false) => (isShared && own.length > 1 ? own : undefined);
+  const declared = { dataDir, sharers: listSharers(sharesDataDir) };
   // Build the commands first, so that an invalid setting fails before any process starts.
   const commands = buildNodeLaunchSpecs(
-    (version) => buildLaunchSpecs(options, layout, version),
+    (version) => buildLaunchSpecs(options, layout, declared, version),
     options.versions,
   );
+  const sharers = listSharers(sharesDataDir ?? namesOneDirectory(dataDir, commands.specs));
   if (commands.specs.values().some((spec) => spec.needsLoopbackRange === true))
     await requireLoopbackRange();
   if (options.storage !== undefined) requireFilterSupport();
   if (options.tracesClocks === true) requireFilterSupport('clock');
   mkdirSync(options.logDir, { recursive: true });
   for (const { node } of layout.nodes) {
-    mkdirSync(path.join(options.dataDir, node), { recursive: true });
+    mkdirSync(locateData(declared, node), { recursive: true });
   }
   options.signal?.throwIfAborted();
   const cluster = opening.use(
     await LocalCluster.open({
       layout: options.hasDirectLinks === true ? { ...layout, links: [] } : layout,
-      spares: nameNodes(options.nodes + (options.spares ?? 0)).slice(options.nodes),
+      spares: own.slice(options.nodes),
       ...commands,
       roundTrips: options.roundTrips,
       logDir: options.logDir,
       removeOnExit: options.removeOnExit ?? [],
       claimed,
-      files: createLocalFileControl(options.dataDir),
-      storage: options.storage && { ...options.storage, dataDir: options.dataDir },
+      files: createLocalFileControl(dataDir, sharers),
+      storage: options.storage && { ...options.storage, dataDir, sharers },
       tracesClocks: options.tracesClocks,
     }),
   );
@@ -155,7 +166,7 @@ export async function launchClusterAt(
 /** If a server exits, the instances do not start, and the harness reports the exit. */
 async function startNodes(
   cluster: LocalCluster,
-  { servers, signal, logDir, storage }: LocalClusterOptions,
+  { servers, awaitFirstNode, signal, logDir, storage }: LocalClusterOptions,
 ): Promise<void> {
   const { processes } = cluster;
   const first = listServerNodes(servers);
@@ -172,11 +183,11 @@ async function startNodes(
   // Instances that start together would race to create their tables. One that must crash cannot go first.
   const alone =
     others.length > 1
-      ? servers && others.find((node) => node !== storage?.firstStart?.node)
+      ? awaitFirstNode && others.find((node) => node !== storage?.firstStart?.node)
       : undefined;
   if (alone !== undefined) {
     await processes.start(alone);
-    await servers?.awaitFirstInstance(alone, started, signal);
+    await awaitFirstNode?.(alone, started, signal);
   }
   await Promise.all(others.filter((node) => node !== alone).map((node) => processes.start(node)));
 }
@@ -184,6 +195,7 @@ async function startNodes(
 function buildLaunchSpecs(
   options: LocalClusterOptions,
   layout: PortLayout,
+  data: DataLayout,
   version: string | undefined,
 ): ReadonlyMap<NodeId, LaunchSpec> {
   const names = layout.nodes.map(({ node }) => node);
@@ -200,7 +212,7 @@ function buildLaunchSpecs(
       options.target.launch({
         ...buildAddressFields(node, listAddresses(node)),
         clusterId: options.clusterId,
-        dataDir: path.join(options.dataDir, node),
+        dataDir: locateData(data, node),
         ...(!isDirect && {
           common: {
             proxy: `socks5://${node}:gong@${HOST}:${layout.dialerPort}`,

@@ -188,6 +188,11 @@ export class LocalCluster implements Cluster {
     return this.#exits.allowExits(node);
   }
 
+  /** See `WatchedCluster.halt`. */
+  async halt(nodes: readonly NodeId[]): Promise<void> {
+    await this.#supervisor.request({ type: 'halt', nodes });
+  }
+
   get supervisorPid(): number | undefined {
     return this.#supervisor.pid;
   }

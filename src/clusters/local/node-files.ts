@@ -12,17 +12,24 @@ import {
 } from 'node:fs/promises';
 import path from 'node:path';
 import type { FileControl } from '../../contracts/cluster.ts';
+import type { NodeId } from '../../contracts/names.ts';
+import { sharedDataError } from '../data-layout.ts';
 import { updatesAccessTimes } from './data-locator.ts';
 
 /**
  * Gives access to local nodes' files. Removed files are stashed in `<node>.away`.
  *
  * @param dataDir - contains one directory per node, named after the node
+ * @param sharers - see `DataLayout`. No copy of their data could repair a change
  */
-export function createLocalFileControl(dataDir: string): FileControl {
+export function createLocalFileControl(
+  dataDir: string,
+  sharers: readonly NodeId[] = [],
+): FileControl {
   return {
     watchReads: (node, file) => watchReads(path.join(dataDir, node), file),
     async open(node) {
+      if (sharers.includes(node)) throw sharedDataError(`change the files of ${node}`, sharers);
       const root = path.join(dataDir, node);
       const stash = path.join(dataDir, `${node}.away`);
       const move = async (file: string, from: string, to: string): Promise<void> => {

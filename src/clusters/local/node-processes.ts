@@ -220,6 +220,15 @@ export class NodeProcesses {
       throw new Error(`${node} exited while it was being paused`);
   }
 
+  /** Sends SIGSTOP without waiting, because a thread that the filter holds would not stop. */
+  halt(nodes: readonly NodeId[]): void {
+    for (const [node, running] of this.#running) {
+      if (!nodes.includes(node)) continue;
+      running.isPaused = true;
+      signalGroup(running, 'SIGSTOP');
+    }
+  }
+
   /** Sends SIGCONT and resolves when the process runs again. Has no effect if the node is down. */
   async resume(node: NodeId): Promise<void> {
     const running = this.#running.get(node);

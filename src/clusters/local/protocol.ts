@@ -63,6 +63,8 @@ export type SupervisorRequest =
   | { readonly type: 'trace'; readonly logFile: string }
   | ({ readonly type: 'clocks' } & ClockRequest)
   | { readonly type: 'kill' | 'pause' | 'resume'; readonly node: NodeId }
+  /** See `WatchedCluster.halt`. */
+  | { readonly type: 'halt'; readonly nodes: readonly NodeId[] }
   /** Stops one node with SIGTERM. The result is whether the node exited gracefully. */
   | { readonly type: 'end'; readonly node: NodeId; readonly graceMs: number }
   /** Stops all nodes and then the proxies. The supervisor exits after responding. */

@@ -63,6 +63,9 @@ async function executeRequest(request: SupervisorRequest): Promise<SupervisorRes
     case 'resume':
       await nodes[request.type](request.node);
       return null;
+    case 'halt':
+      nodes.halt(request.nodes);
+      return null;
     case 'end':
       return nodes.stopGracefully(request.node, request.graceMs);
     case 'stop':

@@ -46,7 +46,7 @@ export class MemoryDiskFaults extends DiskFaultControl {
     super(owners);
     const shared = owners.disks?.locator;
     this.locator =
-      shared instanceof DataTracker ? shared : new DirectoryDataLocator(dataDir, owners);
+      shared instanceof DataTracker ? shared : new DirectoryDataLocator({ dataDir }, owners);
     this.#dataDir = dataDir;
     this.#owners = owners;
   }

@@ -9,6 +9,7 @@ import type {
   StoragePoint,
   StorageUsage,
 } from '../../contracts/storage.ts';
+import type { DataLayout } from '../data-layout.ts';
 import type { SeccompFilter } from '../native/launch-command.ts';
 import type { DurableChange } from './durable-files.ts';
 
@@ -35,10 +36,7 @@ export interface StorageSetup {
   readonly firstStart?: { readonly node: NodeId; readonly trap: Trap } | undefined;
 }
 
-export interface WatcherSetup extends StorageSetup {
-  /** Contains one directory per node, named after the node. */
-  readonly dataDir: string;
-}
+export type WatcherSetup = StorageSetup & DataLayout;
 
 export interface NodeStorageState {
   readonly node: NodeId;

@@ -1,6 +1,8 @@
 import { existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, expect, test, vi } from 'vitest';
+import { nodeId } from '../../contracts/names.ts';
 import type { SiteFaultRequest } from '../../contracts/storage.ts';
 import { isTestDependencyAvailable } from '../../dev/testing/present.ts';
 import { makeRandom } from '../../lib/prng.ts';
@@ -28,7 +30,7 @@ const listSizes = ({ root }: WatchedProgram) =>
 /** Arms a fault, and then performs the operations. */
 async function strike(
   program: WatchedProgram,
-  request: Pick<SiteFaultRequest, 'action' | 'point'>,
+  request: Pick<SiteFaultRequest, 'action' | 'point'> & Partial<Pick<SiteFaultRequest, 'nodes'>>,
   operations: readonly Operation[],
 ) {
   const { node, faults, perform, watcher } = program;
@@ -38,8 +40,8 @@ async function strike(
   const send = watcher.request.bind(watcher);
   watcher.request = (one) => send(one).finally(() => one.command.type === 'arm' && armed.resolve());
   const injecting = faults.injectAtSite({
-    ...request,
     nodes: [node],
+    ...request,
     random: makeRandom(1),
     signal,
   });
@@ -199,5 +201,70 @@ describe.runIf(canRun)('a program under the system call filter', () => {
     ]);
     await slow[Symbol.asyncDispose]();
     expect(slow.looks).toMatchObject([{ affectedCalls: 2 }]);
+  });
+});
+
+describe.runIf(canRun)('two programs in one directory', () => {
+  const [n1, n2] = [nodeId('n1'), nodeId('n2')];
+
+  test('keep what either has synced in a power failure, and lose the rest once', async () => {
+    await using program = await startWatchedProgram('ext4', [n2]);
+    await program.perform(append('log', 4));
+    await program.performOn(n2)(['sync', 'log'], append('log', 2), append('new', 1));
+    await program.perform(append('log', 1));
+    const { looks } = await program.faults.failPower([n1, n2]);
+    expect(listSizes(program)).toEqual({ log: 4 });
+    const discarded = { files: [{ file: 'log', bytes: 3 }, { file: 'new' }] };
+    expect(looks).toMatchObject([{ discarded }, { discarded }]);
+  });
+
+  test('lose a store into a mapping that has outlived the other program', async () => {
+    await using program = await startWatchedProgram('ext4', [n2]);
+    await program.perform(
+      append('shm', 4096),
+      ['sync', 'shm'],
+      ['write_kept_mapping', 'shm', 0, 1],
+    );
+    await program.performOn(n2)(['write_kept_mapping', 'shm', 1, 2]);
+    await program.processes.kill(n1);
+    await program.processes.start(n1);
+    await program.perform();
+    await program.performOn(n2)(['write_kept_mapping', 'shm', 2, 3]);
+    const readHead = () => [...readFileSync(path.join(program.root, 'shm')).subarray(0, 3)];
+    expect(readHead()).toEqual([1, 2, 3]);
+    await program.faults.failPower([n1, n2]);
+    expect(readHead()).toEqual([7, 7, 7]);
+  });
+
+  test('cannot lose power one at a time', async () => {
+    await using program = await startWatchedProgram('ext4', [n2]);
+    await program.perform(append('log', 4));
+    await expect(program.faults.failPower([n2])).rejects.toMatchObject({ code: 'GONG-E024' });
+    expect(await program.performOn(n2)(append('log', 1))).toEqual([1]);
+    expect(listSizes(program)).toEqual({ log: 5 });
+  });
+
+  test('one continues after a crash point of the other', async () => {
+    await using program = await startWatchedProgram('ext4', [n2]);
+    const point = { site: 'rename new.tmp after sync', moment: 'before' } as const;
+    await strike(program, { action: 'kill', point }, SAVE);
+    await program.performOn(n2)(append('new.tmp', 1));
+    expect(listSizes(program)).toEqual({ 'new.tmp': 11 });
+  });
+
+  test('both stop at the site of a power failure that one reaches', async () => {
+    await using program = await startWatchedProgram('ext4', [n2]);
+    await program.performOn(n2)();
+    const { watcher } = program;
+    const trap = { skipped: [], moments: ['before'], operations: ['sync'] } as const;
+    await watcher.request({ nodes: [n1, n2], command: { type: 'arm', trap } });
+    const first = program.perform(append('log', 4), ['sync', 'log']);
+    const read = () => watcher.request({ nodes: [n1], command: { type: 'read' } });
+    await vi.waitUntil(async () => (await read()).states[0]?.hit, { timeout: 30_000 });
+    // This operation would not fire the trap, and would sync the first program's write.
+    const second = program.performOn(n2)(['write_synchronously', 'log', 1, 1]);
+    await Promise.race([second, sleep(200)]);
+    await program.faults.failPower([n1, n2]);
+    expect([await first, await second, listSizes(program)]).toEqual([undefined, undefined, {}]);
   });
 });

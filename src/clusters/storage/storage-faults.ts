@@ -22,11 +22,13 @@ import {
 import { defined } from '../../lib/assert.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
+import { findDataOwner, listSharers, sharedDataError } from '../data-layout.ts';
 import type { DiskOwners } from '../data-tracker.ts';
 import { DiskFaultLifecycle } from '../disk-faults.ts';
 import type {
   NodeCommand,
   NodeStorageState,
+  Trap,
   WatcherRequest,
   WatcherResponse,
   WatcherSetup,
@@ -57,6 +59,8 @@ type NodeStates = readonly NodeStorageState[];
 
 export interface WatchedCluster extends DiskOwners {
   readonly nodes: readonly NodeId[];
+  /** Sends SIGSTOP to all processes of the nodes. Only a kill may follow. Needed if nodes share a directory. */
+  halt?(nodes: readonly NodeId[]): Promise<void>;
 }
 
 /** Restarts the stopped victims of a fault. */
@@ -64,8 +68,6 @@ type Restart = (allowances: ReadonlyMap<NodeId, Disposable>) => Promise<void>;
 
 const findHit = (states: NodeStates): SiteHit | undefined =>
   states.find(({ hit }) => hit !== undefined)?.hit;
-
-const haveAllHit = (states: NodeStates): boolean => states.every(({ hit }) => hit !== undefined);
 
 type RequestWatcher = (request: WatcherRequest) => Promise<WatcherResponse>;
 
@@ -81,7 +83,7 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
   constructor(cluster: WatchedCluster, setup: WatcherSetup, request: RequestWatcher) {
     super(cluster);
     this.locator = new WatchedDataLocator(
-      setup.dataDir,
+      setup,
       cluster,
       async () => (await this.#readWatcherUsage()).nodes,
     );
@@ -124,6 +126,7 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
   }
 
   async failPower(nodes: readonly NodeId[], tearSeed?: string): Promise<ActiveDiskFault> {
+    this.#requireAllSharers(nodes);
     await this.#send(nodes, { type: 'begin' });
     return this.#crashUntilHeal(nodes, 'power', tearSeed, (none) =>
       this.restartStoppedNodes(nodes, none),
@@ -151,6 +154,7 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
 
   async injectAtSite(request: SiteFaultRequest): Promise<ActiveSiteFault> {
     const { nodes, action, tears = false, random } = request;
+    if (action === 'power') this.#requireAllSharers(nodes);
     const recoveryPoints: string[] = [];
     const restart: Restart = (allowances) => this.#recover(request, allowances, recoveryPoints);
     await this.#send(nodes, { type: 'begin' });
@@ -221,7 +225,7 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
       const hit = findHit(await this.#waitUntil(nodes, hasEnded, stage.waitMs, signal));
       if (hit !== undefined) {
         chooser.recordHit(hit);
-        await this.#waitUntil(nodes, haveAllHit, OTHER_VICTIMS_MS);
+        await this.#waitForOtherVictims(nodes, stage.trap);
       }
       if (hit !== undefined || signal.aborted) return hit;
       chooser.recordTimeout(stage);
@@ -262,7 +266,7 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
         return isOver || findHit(states) !== undefined;
       };
       if (findHit(await this.#waitUntil(nodes, hasEnded, RECOVERY_WAIT_MS, signal)) !== undefined)
-        await this.#waitUntil(nodes, haveAllHit, OTHER_VICTIMS_MS);
+        await this.#waitForOtherVictims(nodes, trap);
       const states = await this.#send(nodes, { type: 'arm', trap: undefined });
       // Often only one victim has a repair to make, which no later restart repeats.
       const hit =
@@ -273,6 +277,24 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
       await this.#crash(nodes);
     }
     await this.restartStoppedNodes(nodes, allowances);
+  }
+
+  /** A crash at a site stops all victims that use the same directory. */
+  async #waitForOtherVictims(nodes: readonly NodeId[], { error }: Trap): Promise<void> {
+    const groupOf = (node: NodeId): NodeId =>
+      error === undefined ? findDataOwner(this.#setup, node) : node;
+    const haveAllHit = (states: NodeStates): boolean =>
+      Map.groupBy(states, ({ node }) => groupOf(node))
+        .values()
+        .every((group) => findHit(group) !== undefined);
+    await this.#waitUntil(nodes, haveAllHit, OTHER_VICTIMS_MS);
+  }
+
+  /** SAFETY: an undo below a running process would corrupt the files of a correct store. */
+  #requireAllSharers(victims: readonly NodeId[]): void {
+    const sharers = [...new Set(victims.flatMap((node) => listSharers(this.#setup, node)))];
+    if (sharers.some((node) => !victims.includes(node)))
+      throw sharedDataError(`cut the power of only ${victims.join(', ')}`, sharers);
   }
 
   #getChooser(action: SiteAction): SiteChooser {
@@ -300,6 +322,8 @@ export class WatchedDiskFaults extends DiskFaultLifecycle implements DiskControl
   /** Stops the file operations of all nodes at the same moment, and then ends their processes. */
   async #crash(nodes: readonly NodeId[]): Promise<NodeStates> {
     await this.#send(nodes, { type: 'freeze' });
+    // The end of one victim releases its file locks, and another must not serve the data behind them.
+    if (this.#setup.sharers !== undefined) await this.#cluster.halt?.(nodes);
     await this.#kill(nodes);
     await this.#send(nodes, { type: 'kill-frozen' });
     return this.#waitUntil(nodes, (states) => !states.some((one) => one.isRunning), EXIT_WAIT_MS);

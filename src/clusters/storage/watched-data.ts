@@ -1,5 +1,6 @@
 import type { NodeId } from '../../contracts/names.ts';
 import type { DataSearch, DurableFile, StoredData } from '../../contracts/storage.ts';
+import type { DataLayout } from '../data-layout.ts';
 import type { DiskOwners } from '../data-tracker.ts';
 import { DirectoryDataLocator } from '../local/data-locator.ts';
 import type { NodeFileUsage } from './protocol.ts';
@@ -11,11 +12,11 @@ export class WatchedDataLocator extends DirectoryDataLocator {
   readonly #readUsage: () => Promise<readonly NodeFileUsage[]>;
 
   constructor(
-    dataDir: string,
+    layout: DataLayout,
     owners: DiskOwners,
     readUsage: () => Promise<readonly NodeFileUsage[]>,
   ) {
-    super(dataDir, owners);
+    super(layout, owners);
     this.#readUsage = readUsage;
   }
 

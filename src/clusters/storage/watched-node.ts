@@ -2,17 +2,14 @@ import { constants } from 'node:os';
 import type { DiskFailureMode } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import {
-  type DiscardedChanges,
   formatPoint,
   type SiteError,
   type SiteHit,
-  type StorageModel,
   type StoragePoint,
 } from '../../contracts/storage.ts';
 import { assertNever, defined } from '../../lib/assert.ts';
-import { makeRandom } from '../../lib/prng.ts';
 import { errorMessage } from '../../lib/text.ts';
-import { RunningNameChange, waitUntilStopped } from './call-completion.ts';
+import { waitUntilStopped } from './call-completion.ts';
 import { decodeCall, isInspection, usesFileNames } from './decode.ts';
 import { canBeShort, canFailWith, countFittingBytes, usesReservedBlocks } from './disk-errors.ts';
 import { type FileEvent, isInside, isSiteOperation, relativeName } from './file-event.ts';
@@ -25,10 +22,10 @@ import {
   signalThread,
   writeAsThread,
 } from './linux.ts';
-import type { NodePlace } from './name-journal.ts';
 import type { ExitDoubt, NodeCommand, NodeFileUsage, NodeStorageState, Trap } from './protocol.ts';
 import { type SiteCatalog, toNamePattern } from './sites.ts';
-import { UndoLog } from './undo-log.ts';
+import type { UndoLog } from './undo-log.ts';
+import { OvertakenCall, type WatchedDirectory } from './watched-directory.ts';
 
 const { EIO, ENOSPC, EROFS } = constants.errno;
 const { SIGKILL, SIGSTOP } = constants.signals;
@@ -39,9 +36,6 @@ const LISTED_FILES_MAX = 100;
  * file system does. Otherwise it could never affect a store that preallocates its log.
  */
 const RESERVED_WRITES_MAX = 8;
-
-/** A call whose meaning depends on another call that has not ended in time. */
-class OvertakenCall extends Error {}
 
 /** One start of a node: a process and its descendants, which share a filter. */
 interface ProcessTree {
@@ -55,13 +49,18 @@ interface ProcessTree {
 /** A trap that the victims of one fault share, so that they all stop at the same point. */
 export class SharedTrap {
   readonly error: SiteError | undefined;
+  readonly victims: readonly WatchedNode[];
   readonly #skipped: ReadonlySet<string>;
   readonly #moments: Trap['moments'];
   readonly #operations: Trap['operations'];
   #only: StoragePoint | undefined;
   #passes: number;
 
-  constructor({ error, only, skipped, moments, operations, passes = 0 }: Trap) {
+  constructor(
+    { error, only, skipped, moments, operations, passes = 0 }: Trap,
+    victims: readonly WatchedNode[] = [],
+  ) {
+    this.victims = victims;
     this.error = error;
     this.#only = only;
     this.#skipped = new Set(skipped);
@@ -87,7 +86,6 @@ export class SharedTrap {
 /** The parts that all nodes of a cluster share. */
 interface WatchContext {
   readonly catalog: SiteCatalog;
-  readonly model: StorageModel | undefined;
   readonly onDoubt: (doubt: ExitDoubt) => void;
 }
 
@@ -97,6 +95,7 @@ export class WatchedNode {
   /** Whether the node has changed a file since the load began. */
   isActive = false;
   trap: SharedTrap | undefined;
+  readonly #directory: WatchedDirectory;
   readonly #root: string;
   readonly #catalog: SiteCatalog;
   readonly #log: UndoLog | undefined;
@@ -114,7 +113,6 @@ export class WatchedNode {
   #mayHaveCausedExit = false;
   #wasInterrupted = false;
   #reservedWrites = 0;
-  #nameChange: RunningNameChange | undefined;
   #starts = 0;
   #isUnderLoad = false;
   #mode: DiskFailureMode | undefined;
@@ -122,16 +120,16 @@ export class WatchedNode {
   #fullFile: string | undefined;
   #hit: SiteHit | undefined;
   #lastSite: SiteHit | undefined;
-  #discarded: DiscardedChanges | undefined;
   #unreadable: string | undefined;
   readonly #counts = { operations: 0, writes: 0, affectedCalls: 0 };
 
-  constructor(node: NodeId, place: NodePlace, { catalog, model, onDoubt }: WatchContext) {
+  constructor(node: NodeId, directory: WatchedDirectory, { catalog, onDoubt }: WatchContext) {
     this.#onDoubt = onDoubt;
     this.node = node;
-    this.#root = place.root;
+    this.#directory = directory;
+    this.#root = directory.root;
     this.#catalog = catalog;
-    this.#log = model && new UndoLog(place, model);
+    this.#log = directory.log;
   }
 
   get usage(): NodeFileUsage {
@@ -156,25 +154,27 @@ export class WatchedNode {
       ),
       unreadable: this.#unreadable,
       isRunning: this.#trees.size > 0,
-      discarded: this.#discarded,
+      discarded: this.#directory.discarded,
     };
   }
 
   addListener(listener: number): void {
     const nameSite = this.#catalog.createNamer(this.#root);
-    this.#trees.set(listener, {
+    const tree: ProcessTree = {
       nameSite,
       isFirst: this.#starts++ === 0,
       state: 'running',
       held: [],
       interruptions: new InterruptionWatch(),
-    });
+    };
+    this.#trees.set(listener, tree);
+    this.#directory.addTree(tree);
     this.#fullFile = undefined;
   }
 
   removeListener(listener: number): void {
+    this.#directory.removeTree(defined(this.#trees.get(listener), 'the listener is unknown'));
     this.#trees.delete(listener);
-    if (this.#trees.size === 0) this.#log?.endProcesses();
     // The next listener may get the same descriptor.
     const others = this.#delayed.filter(({ call }) => call.listener !== listener);
     this.#delayed.splice(0, Infinity, ...others);
@@ -184,7 +184,7 @@ export class WatchedNode {
   execute(command: NodeCommand, trap?: SharedTrap): void {
     switch (command.type) {
       case 'begin':
-        this.#hit = this.#discarded = undefined;
+        this.#hit = this.#directory.discarded = undefined;
         this.#counts.affectedCalls = this.#reservedWrites = 0;
         this.#struck.clear();
         return;
@@ -198,15 +198,10 @@ export class WatchedNode {
         return this.#freeze();
       case 'kill-frozen':
         return this.#killFrozen();
-      case 'lose-power': {
-        const random =
-          command.tearSeed === undefined
-            ? undefined
-            : makeRandom(`${command.tearSeed}/${this.node}`);
-        const log = defined(this.#log, 'the plan has no power failure');
-        this.#discarded = log.losePower((count) => random?.integer(0, count) ?? 0);
-        return;
-      }
+      case 'lose-power':
+        return this.#directory.losePower(
+          command.tearSeed === undefined ? undefined : `${command.tearSeed}/${this.node}`,
+        );
       case 'sync-all':
         return this.#log?.syncAll();
       case 'mark-load-start':
@@ -218,16 +213,6 @@ export class WatchedNode {
       default:
         assertNever(command);
     }
-  }
-
-  /** Lets time pass for the unsynced changes of a node that makes no calls. */
-  writeBackOldChanges(): void {
-    if (this.#trees.values().some(({ state }) => state === 'running'))
-      this.#log?.writeBackOldChanges();
-  }
-
-  close(): void {
-    this.#log?.close();
   }
 
   /** Runs the calls that are due, and returns when the next one is. */
@@ -245,9 +230,9 @@ export class WatchedNode {
     if (!wasDelayed) tree.interruptions.observeCall(call);
     this.#reportInterruptions(tree);
     try {
-      if (this.#nameChange?.thread === call.thread) this.#endNameChange();
+      this.#directory.observeCall(call.thread);
       if (isInspection(call) && this.#log?.hasRemovedFiles !== true) return respond(call);
-      if (usesFileNames(call)) this.#waitForNameChange();
+      if (usesFileNames(call)) this.#directory.waitForNameChange();
       const event = decodeCall(call, this.#root);
       const isOwn = isInside(this.#root, event?.file) || isInside(this.#root, event?.to);
       // A sync of any file may commit the directory changes of the node, and so may a new link.
@@ -279,20 +264,6 @@ export class WatchedNode {
     this.#onDoubt({ node: this.node, mayHaveCausedExit });
   }
 
-  /** SAFETY: a `create` that is decoded before a running rename would be undone by a removal. */
-  #waitForNameChange(): void {
-    const change = this.#nameChange;
-    if (change === undefined) return;
-    const hasEnded = change.waitForEnd();
-    this.#endNameChange();
-    if (!hasEnded) throw new OvertakenCall();
-  }
-
-  #endNameChange(): void {
-    this.#nameChange = undefined;
-    this.#log?.endNameChange();
-  }
-
   #handleOwnEvent(call: PendingCall, event: FileEvent, tree: ProcessTree): void {
     const name = relativeName(this.#root, event.file);
     tree.interruptions.observeFileChange(call.thread);
@@ -311,7 +282,9 @@ export class WatchedNode {
         this.#remember({ ...point, operation: `${operation} (failed)` }, event);
         return this.#fail(call, event, trap.error);
       }
-      this.#freeze();
+      // Another victim in this directory could sync the files, or repair them, before the crash.
+      for (const one of [this, ...(trap?.victims ?? [])])
+        if (one.#directory === this.#directory) one.#freeze();
       if (point.moment === 'before') return void tree.held.push(call);
       // Changes to mapped files need no call, so the caller must stop. The other processes of the node
       // cannot learn that the call has ended, and may drive the other victims to the same site.
@@ -340,8 +313,7 @@ export class WatchedNode {
     if (op === 'rename' && this.#renames.size < LISTED_FILES_MAX)
       this.#renames.set(this.#toPattern(file), this.#toPattern(to));
     if (this.#log?.record(event) === true) return respond(call, 0);
-    if (this.#log !== undefined)
-      this.#nameChange = RunningNameChange.begin(call.thread, event) ?? this.#nameChange;
+    this.#directory.beginNameChange(call.thread, event);
     respond(call);
   }
 

@@ -11,6 +11,7 @@ import { type NodeId, nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { getOrCreate } from '../../lib/get-or-create.ts';
 import { errorMessage } from '../../lib/text.ts';
+import { findDataOwner } from '../data-layout.ts';
 import {
   buildStorageFilter,
   createSocketPair,
@@ -30,29 +31,30 @@ import type {
   WatcherUsage,
 } from './protocol.ts';
 import { SiteCatalog } from './sites.ts';
+import { WatchedDirectory } from './watched-directory.ts';
 import { SharedTrap, WatchedNode } from './watched-node.ts';
 
 /** The thread can be terminated only between two polls. */
 const POLL_TIMEOUT_MS = 50;
 
 const port = defined(parentPort ?? undefined, 'the watcher must run as a thread');
-const { dataDir, model, firstStart, doubts } = workerData as WatcherSetup & {
-  readonly doubts: MessagePort;
-};
+const setup = workerData as WatcherSetup & { readonly doubts: MessagePort };
+const { dataDir, model, firstStart, doubts } = setup;
 const [inbox, socket] = createSocketPair();
 const catalog = new SiteCatalog();
 const nodes = new Map<NodeId, WatchedNode>();
+const directories = new Map<NodeId, WatchedDirectory>();
 const owners = new Map<number, WatchedNode>();
 
 const send = (message: WatcherMessage): void => port.postMessage(message);
 const onDoubt = (doubt: ExitDoubt): void => doubts.postMessage(doubt, []);
 
 function getNode(node: NodeId): WatchedNode {
-  return getOrCreate(
-    nodes,
-    node,
-    () => new WatchedNode(node, findPlace(node), { catalog, model, onDoubt }),
-  );
+  return getOrCreate(nodes, node, () => {
+    const owner = findDataOwner(setup, node);
+    const create = () => new WatchedDirectory(findPlace(owner), model);
+    return new WatchedNode(node, getOrCreate(directories, owner, create), { catalog, onDoubt });
+  });
 }
 
 function findPlace(node: NodeId): NodePlace {
@@ -75,7 +77,8 @@ function readUsage(): WatcherUsage {
 function execute({ nodes: names, command }: WatcherRequest): WatcherResponse {
   if (command.type === 'read-usage') return { states: [], usage: readUsage() };
   const chosen = names.map(getNode);
-  const trap = command.type === 'arm' && command.trap ? new SharedTrap(command.trap) : undefined;
+  const trap =
+    command.type === 'arm' && command.trap ? new SharedTrap(command.trap, chosen) : undefined;
   for (const node of chosen) node.execute(command, trap);
   return { states: chosen.map(({ state }) => state) };
 }
@@ -113,7 +116,7 @@ if (firstStart !== undefined) getNode(firstStart.node).trap = new SharedTrap(fir
 send({ socket, filter: buildStorageFilter() });
 try {
   for (let isOpen = true; isOpen;) {
-    for (const node of nodes.values()) node.writeBackOldChanges();
+    for (const directory of directories.values()) directory.writeBackOldChanges();
     const nowMs = performance.now();
     const dueMs = Math.min(...nodes.values().map((node) => node.releaseDelayedCalls(nowMs)));
     const listeners = [...owners];
@@ -124,6 +127,6 @@ try {
     if (ofInbox === 'ready') isOpen = readInbox();
   }
 } finally {
-  for (const node of nodes.values()) node.close();
+  for (const { log } of directories.values()) log?.close();
   for (const fd of [inbox, ...owners.keys()]) closeSync(fd);
 }

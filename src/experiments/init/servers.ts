@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { usageError } from '../../lib/failure-message.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { splitVersion } from '../../targets/install/catalog.ts';
-import { listServerTargets, loadServers } from '../../plan/service/servers.ts';
+import { findBuiltInServer, listServerTargets } from '../../plan/service/servers.ts';
 import { requireOneOf } from '../../plan/flags/flag-values.ts';
 
 const SCHEMA_FILE = './schema.sql';
@@ -41,7 +41,7 @@ export function parseUsesFlag(
       TARGETS.get(name)?.().asServer?.runScript !== undefined && !servers.has('db');
     const role = isDatabase ? 'db' : name;
     const init = isDatabase && existsSync(SCHEMA_FILE) ? SCHEMA_FILE : undefined;
-    loadServers('--uses', { [role]: { target } });
+    findBuiltInServer('--uses', role, target);
     servers.set(role, {
       role,
       target,

@@ -152,7 +152,9 @@ export async function setUpExistingTarget(target: string, flags: InitFlags): Pro
     programs:
       isBuiltIn && isStarted
         ? [target]
-        : (config.system.target.servers?.list.map((one) => one.target) ?? []),
+        : (config.system.target.servers?.list ?? [])
+            .map((one) => one.target)
+            .filter((one) => !isTargetFileSpecifier(one)),
   };
 }
 

@@ -63,7 +63,7 @@ function describeMissedData(
   const mayDiscard = seen.some((one) => one.type === 'storage' && one.discarded !== undefined);
   if (mayDiscard && untestedFiles.length > 0) {
     const files = untestedFiles.slice(0, 5).map(describeDurableFile).join(', ');
-    return `Gong cannot undo the unsynced changes of ${files}: keep all files in dataDir, or use --cluster docker`;
+    return `Gong cannot undo the unsynced changes of ${files}: keep all files in dataDir (with sharesDataDir if the nodes share them), or use --cluster docker`;
   }
   const withData = seen.filter(({ node }) => data.nodes.includes(node));
   if (withData.length === 0) {

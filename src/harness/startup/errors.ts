@@ -1,9 +1,9 @@
 import { hasOwnNodes, type UnexpectedExit } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import { listServerNodes } from '../../contracts/servers.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { lastLines } from '../../lib/log-tail.ts';
 import { RUN_OPTIONS } from '../../lib/options/table.ts';
+import { isModulePath } from '../../lib/module-path.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { TimestampedNodeExit } from '../../results/cluster-log.ts';
 import { nodeLogPath, type RunPaths } from '../../results/paths.ts';
@@ -48,7 +48,8 @@ export function exitedAtStartError(
   );
   // A node that a signal ended, or that had already served, was started correctly.
   const hasFailed = first.code !== null && first.finding === undefined;
-  const isOfUser = checksSetup && !listServerNodes(start.target.servers).includes(first.node);
+  const server = target.servers?.list.find(({ nodes }) => nodes.includes(first.node));
+  const isOfUser = checksSetup && (server === undefined || isModulePath(server.target));
   const mayRejectOption = hasFailed && !isOfUser && !isPortInUse(log);
   const rejected = mayRejectOption && rejectedOptionError(first.node, log, start.settings);
   if (rejected) return rejected;

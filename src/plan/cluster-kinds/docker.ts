@@ -44,7 +44,15 @@ export const DOCKER_CLUSTER_KIND: ClusterKind = {
   // A node reports its time in whole seconds.
   libcClockStepNsMin: 10 * SECOND,
   startTimeoutNs: 60 * SECOND,
-  requireTarget({ name, container }, isUserTarget) {
+  requireTarget({ name, container, sharesDataDir }, isUserTarget) {
+    if (sharesDataDir === true) {
+      throw usageError({
+        code: 'GONG-E210',
+        what: `--cluster docker cannot be used with ${name}`,
+        why: 'the target has sharesDataDir, but each container would get a disk of its own',
+        fix: 'use --cluster local or netns, or share a volume in a file for --compose',
+      });
+    }
     if (container !== undefined) return;
     throw usageError({
       code: 'GONG-E210',

@@ -3,7 +3,7 @@ import type { Clock } from '../../contracts/clock.ts';
 import type { Capability, Cluster } from '../../contracts/cluster.ts';
 import type { UpgradeVersionPair } from '../../contracts/machine.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import type { Nemesis, PlannedFault } from '../../contracts/nemesis.ts';
+import type { Nemesis, NemesisShape, PlannedFault } from '../../contracts/nemesis.ts';
 import type { StorageModel } from '../../contracts/storage.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Manifest } from '../../results/manifest.ts';
@@ -68,6 +68,8 @@ export interface ClusterKind extends ClusterKindSummary {
     readonly isInside: () => boolean;
     readonly rerun: typeof rerunInNamespaces;
   };
+  /** Whether the kind injects this fault into a separate disk of each node, although they could share a directory. */
+  hasOwnDisks?(nemesis: Nemesis, shape: NemesisShape): boolean;
   /** Returns the additions to `unsupportedFaults` on this machine. */
   probeUnsupportedFaults?(): readonly (readonly [string, string])[];
   /** Returns further additions, which only a container engine or the nodes can determine. */

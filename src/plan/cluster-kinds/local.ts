@@ -6,6 +6,7 @@ import type { Target } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { readManifest, updateManifest } from '../../results/manifest.ts';
 import { resolveExecutablePath } from '../../targets/install/command.ts';
+import { awaitFirstInstance } from '../service/prepare.ts';
 import type { ClusterKind, LaunchContext } from './kind.ts';
 import {
   type FilterUse,
@@ -77,6 +78,7 @@ export async function launchProcesses(
 ): Promise<Cluster> {
   const { system, faults, seed } = plan;
   const { target, isUserTarget, namedVersion: version } = system;
+  const { servers, sharesDataDir, roles } = target;
   const directory = defined(dataDir, 'a local cluster has no data directory');
   const executables = new Set<string>();
   await using started = new AsyncDisposableStack();
@@ -93,8 +95,13 @@ export async function launchProcesses(
     },
     nodes: system.nodes,
     spares: system.spares,
-    servers: target.servers,
+    servers,
     dataDir: directory,
+    // The node of one role may only read a file of another, such as its socket.
+    sharesDataDir: sharesDataDir ?? (isUserTarget && roles === undefined ? undefined : false),
+    ...((servers !== undefined || sharesDataDir === true) && {
+      awaitFirstNode: (...start) => awaitFirstInstance(target, ...start),
+    }),
     logDir: paths.logsDir,
     settings: system.settings,
     versions: faults.versions,

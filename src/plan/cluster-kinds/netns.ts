@@ -35,6 +35,7 @@ export const NETNS_CLUSTER_KIND: ClusterKind = {
   startsNodes: true,
   runsLocalPrograms: true,
   isExclusive: true,
+  hasOwnDisks: usesMemoryDisks,
   namespaces: { isInside: isInsideNamespaces, rerun: rerunInNamespaces },
   probeUnsupportedFaults() {
     const support = probeNamespaceSupport();

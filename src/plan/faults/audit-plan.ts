@@ -8,7 +8,7 @@ import { listDrawableFaults, type DrawableFault, type FaultContext } from './dra
 import { documentedAnomalies } from '../documented-anomalies.ts';
 import type { SystemUnderTest } from '../system.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
-import { isLeaderlessService } from '../../contracts/servers.ts';
+import { hasCommonData, isLeaderlessService } from '../../contracts/servers.ts';
 import type { PlanInputs } from '../inputs.ts';
 
 /** The ways to depose a leader, best first. A restart could repair a replica's diverged memory. */
@@ -145,6 +145,7 @@ function nameShapes(usable: readonly DrawableFault[], kind: string): readonly st
 
 function explainMissingFailover({ target, nodes }: SystemUnderTest): string | undefined {
   if (isLeaderlessService(target)) return 'the instances of the service have no leader';
+  if (nodes > 1 && hasCommonData(target)) return 'the nodes share their data, and have no leader';
   if (nodes < MAJORITY_NODES_MIN) return `a failover needs ${MAJORITY_NODES_MIN} nodes`;
   return hasFixedPrimary(target) ? 'the store has a fixed primary' : undefined;
 }

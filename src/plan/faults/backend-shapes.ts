@@ -28,7 +28,9 @@ export function adaptShapesToBackends(target: Target, nemesis: Nemesis): readonl
     names.flatMap((name) => findShape(nemesis, name) ?? []);
   const { list: servers } = target.servers ?? {};
   if (kind === kill.kind || kind === pause.kind) {
-    const safe = (servers ?? []).filter(({ survivesKill }) => survivesKill || kind === pause.kind);
+    const safe = (servers ?? []).filter((one) =>
+      kind === kill.kind ? one.survivesKill : one.survivesPause,
+    );
     return [...shapes, ...build(safe.map(({ role }) => `role=${role}`))];
   }
   const roles = listBackendRoles(target);

@@ -32,6 +32,7 @@ import {
 import type { WorkloadPlan } from '../workloads.ts';
 import { hasAudit } from './requested-faults.ts';
 import { listFaultScripts } from './scripts.ts';
+import { requireAllSharers } from './shared-data.ts';
 import {
   adaptShapesToTarget,
   dropUnsupportedShapes,
@@ -65,6 +66,7 @@ export function planRunFaults(
   const nemeses = new Map(loaded.nemeses).set(clock.kind, clock);
   const planned = listPlannedFaults(inputs, system, nemeses, workloads);
   requireKnownRoles(system, planned);
+  requireAllSharers(system, planned);
   requireKnownLinks(system, listNodes(system), planned);
   if (planned.some(isOneWayCut)) requireSupportedFault(system, ONE_WAY_PARTITION);
   return {

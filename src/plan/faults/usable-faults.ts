@@ -12,8 +12,9 @@ import { assignRoles, CLIENTS_ROLE, parseRoleName } from '../../lib/roles.ts';
 import type { ClusterKind } from '../cluster-kinds/kind.ts';
 import type { SystemUnderTest } from '../system.ts';
 import { adaptShapesToBackends } from './backend-shapes.ts';
+import { findSharedDataProblem, type SharingSystem } from './shared-data.ts';
 
-type ClusterLimits = Pick<SystemUnderTest, 'unsupportedFaults' | 'clusterKind'>;
+type ClusterLimits = SharingSystem & Pick<SystemUnderTest, 'unsupportedFaults'>;
 type NemesesByKind = ReadonlyMap<string, Nemesis>;
 
 /** A schedule file can list the links of one direction under any shape. */
@@ -36,16 +37,19 @@ export function dropUnsupportedShapes(
   specs: string,
 ): NemesesByKind {
   for (const spec of specs.split(',')) requireSupportedFault(system, spec.trim());
+  const isUsable = (spec: string): boolean =>
+    !system.unsupportedFaults.has(spec) && findSharedDataProblem(system, spec) === undefined;
   return mapShapes(nemeses, ({ kind, shapes }) =>
-    shapes.filter(({ shape }) => !system.unsupportedFaults.has(`${kind}:${shape}`)),
+    shapes.filter(({ shape }) => isUsable(`${kind}:${shape}`)),
   );
 }
 
 /** @param spec - `kind` or `kind:shape` */
-export function requireSupportedFault(
-  { unsupportedFaults, clusterKind }: ClusterLimits,
-  spec: string,
-): void {
+export function requireSupportedFault(system: ClusterLimits, spec: string): void {
+  const { unsupportedFaults, clusterKind } = system;
+  const what = `this cluster does not support ${spec} faults`;
+  const problem = findSharedDataProblem(system, spec);
+  if (problem !== undefined) throw usageError({ code: 'GONG-E024', what, ...problem });
   const why = unsupportedFaults.get(spec) ?? unsupportedFaults.get(spec.split(':', 1)[0] ?? '');
   if (why === undefined) return;
   const [kind = '', shape = 'one'] = spec.split(':');
@@ -53,7 +57,7 @@ export function requireSupportedFault(
   const other = `pass --cluster ${needsLinkProxies === true ? 'local' : 'docker'}`;
   throw usageError({
     code: 'GONG-E024',
-    what: `this cluster does not support ${spec} faults`,
+    what,
     why,
     fix: `remove ${spec}, or ${clusterKind.unsupportedFaultFix ?? (isAtSite === true ? 'run gong doctor' : other)}`,
   });

@@ -1,4 +1,6 @@
-/** The servers that a target file `uses`: built-in targets under the names of their roles. */
+/** The servers that a target file `uses`: built-in targets and target files, under the names of their roles. */
+import { kill } from '../../../nemesis/kill.ts';
+import { pause } from '../../../nemesis/pause.ts';
 import { wasFaultInjected } from '../../analysis/anomalies/excuses.ts';
 import { listEffects } from '../../contracts/fault-effects.ts';
 import { type NodeId, nodeId } from '../../contracts/names.ts';
@@ -9,9 +11,12 @@ import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { UnparsedSettingValues } from '../../targets/define-settings.ts';
 import { invalidPropertyError } from '../../targets/file/definition.ts';
+import { isTargetFileSpecifier } from '../../targets/file/load.ts';
+import type { UserCodeBoundary } from '../../targets/file/user-code.ts';
 import { TARGETS } from '../../targets/index.ts';
 import { findInCatalog, splitVersion, whyNotFetchable } from '../../targets/install/catalog.ts';
 import type { ServerInit } from '../server-init.ts';
+import { loadFileServer } from './file-server.ts';
 import { loadInit } from './init.ts';
 
 const NODES_MAX = 9;
@@ -21,16 +26,23 @@ export class Server {
   readonly role: string;
   readonly nodes: readonly NodeId[];
   readonly init: ServerInit | undefined;
+  /** Undefined for a built-in target. */
+  readonly code: UserCodeBoundary | undefined;
   readonly #definition: ServerDefinition;
   readonly #target: Target;
 
-  constructor(role: string, definition: ServerDefinition, target: Target, init?: ServerInit) {
+  constructor(
+    role: string,
+    definition: ServerDefinition,
+    { target, init, code }: Pick<Server, 'init' | 'code'> & { readonly target: Target },
+  ) {
     const { nodes = 1 } = definition;
     this.role = role;
     this.nodes = Array.from({ length: nodes }, (_, i) =>
       nodeId(nodes === 1 ? role : `${role}-${i + 1}`),
     );
     this.init = init;
+    this.code = code;
     this.#definition = definition;
     this.#target = target;
   }
@@ -62,9 +74,10 @@ export class Server {
   describe(settings: UnparsedSettingValues): UsedServer {
     const { role, nodes } = this;
     const target = this.configure(settings);
+    const own = target.resolveSettings(this.#toOwnSettings(settings));
     const { weaknesses = [] } = target.promises({
       readMode: target.readModes[0] ?? '',
-      settings: target.resolveSettings(this.#toOwnSettings(settings)),
+      settings: own,
       nodes: nodes.length,
       controlsNodes: true,
     });
@@ -76,7 +89,18 @@ export class Server {
           wasFaultInjected(faults, [{ kind: 'kill', shape: 'all', effects }])),
     );
     const { target: name, exitOnOutage = false } = this.#definition;
-    return { role, target: name, nodes, survivesKill: !losesWrites, exitOnOutage };
+    const survives = (kind: string): boolean => {
+      if (this.code === undefined) return true;
+      const further = target.survivesWith?.(own, nodes.length) ?? [];
+      // `role=NAME` strikes one node of the server, which may be its only one.
+      const names = [kind, `${kind}:${nodes.length === 1 ? 'all' : 'one'}`];
+      return [...(target.survives ?? [kind]), ...further].some((one) => names.includes(one));
+    };
+    const [survivesKill, survivesPause] = [
+      !losesWrites && survives(kill.kind),
+      survives(pause.kind),
+    ];
+    return { role, target: name, nodes, survivesKill, survivesPause, exitOnOutage };
   }
 
   /** @param target - the result of `configure` */
@@ -96,7 +120,8 @@ export class Server {
       initial: this.nodes.map(rename),
       settings: target.resolveSettings(this.#toOwnSettings(request.settings)),
       ...(common && { common: { ...common, hosts: Object.fromEntries(hosts) } }),
-      ...(version !== undefined && { version: findInCatalog(name, version)?.version ?? version }),
+      ...(version !== undefined &&
+        this.code === undefined && { version: findInCatalog(name, version)?.version ?? version }),
     });
     return defined(spec, `${name} has no launch function`);
   }
@@ -147,23 +172,42 @@ function isServerTarget(target: Target): boolean {
   );
 }
 
-/** @throws UserError (`usage`): GONG-E143 for an invalid entry, GONG-E035 for a missing script */
-export function loadServers(
+/**
+ * @param moduleScope - see `runInModuleScope`
+ * @throws UserError (`usage`): GONG-E143 for an invalid entry, GONG-E035 for a missing file
+ */
+export async function loadServers(
   file: string,
   uses: Readonly<Record<string, ServerDefinition>>,
-): readonly Server[] {
-  return Object.entries(uses).map(([role, definition]) => {
-    const invalid = (member: string, why: string): Error =>
-      invalidPropertyError(file, `uses.${role}.${member}`, why);
-    const { target: name, version } = splitVersion(definition.target);
-    const target = TARGETS.get(name)?.();
-    if (target === undefined || !isServerTarget(target))
-      throw invalid('target', `must be one of ${listServerTargets().join(', ')}`);
-    const why = version === undefined ? undefined : whyNotFetchable(name, version);
-    if (why !== undefined) throw invalid('target', `names an unusable version: ${why}`);
-    if ((definition.nodes ?? 1) > NODES_MAX) throw invalid('nodes', `exceeds ${NODES_MAX}`);
-    if (definition.init === undefined) return new Server(role, definition, target);
-    const init = loadInit(file, role, definition.init, target.asServer?.runScript !== undefined);
-    return new Server(role, definition, target, init);
-  });
+  moduleScope?: string,
+): Promise<readonly Server[]> {
+  const servers: Server[] = [];
+  for (const [role, given] of Object.entries(uses)) {
+    const { target, code } = isTargetFileSpecifier(given.target)
+      ? await loadFileServer(file, role, given, moduleScope)
+      : { target: findBuiltInServer(file, role, given.target), code: undefined };
+    const { nodes = (code && target.nodesDefault?.({})) ?? 1 } = given;
+    const invalidCount = (why: string): Error =>
+      invalidPropertyError(file, `uses.${role}.nodes`, why);
+    if (nodes > NODES_MAX) throw invalidCount(`exceeds ${NODES_MAX}`);
+    if (nodes > 1 && target.sharesDataDir === true)
+      throw invalidCount('must be 1, because the nodes of a server cannot share a data directory');
+    const takesScripts = target.asServer?.runScript !== undefined;
+    const init =
+      given.init === undefined ? undefined : loadInit(file, role, given.init, takesScripts);
+    servers.push(new Server(role, { ...given, nodes }, { target, init, code }));
+  }
+  return servers;
+}
+
+/** @throws UserError (`usage`, GONG-E143) */
+export function findBuiltInServer(file: string, role: string, specifier: string): Target {
+  const invalid = (why: string): Error => invalidPropertyError(file, `uses.${role}.target`, why);
+  const { target: name, version } = splitVersion(specifier);
+  const target = TARGETS.get(name)?.();
+  if (target === undefined || !isServerTarget(target))
+    throw invalid(`must be the path of a target file, or one of ${listServerTargets().join(', ')}`);
+  const why = version === undefined ? undefined : whyNotFetchable(name, version);
+  if (why !== undefined) throw invalid(`names an unusable version: ${why}`);
+  return target;
 }

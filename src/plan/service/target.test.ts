@@ -1,14 +1,29 @@
 import { expect, test } from 'vitest';
 import { buildSampleRequest } from '../../clusters/launch-request.ts';
+import { nodeId } from '../../contracts/names.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { explainError } from '../../lib/failure-message.ts';
 import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
 import { planFlat } from '../../dev/testing/flat-plan.ts';
+import { listDrawableFaults } from '../faults/drawable-faults.ts';
 
 const USES = "{ db: { target: 'postgres' }, cache: { target: 'redis' } }";
 
-async function configure(flags: Partial<RunFlags> = {}, uses = USES) {
+async function configure(flags: Partial<RunFlags> = {}, uses = USES, members = '') {
   using project = new ScratchProject();
+  project.write(
+    'store.mjs',
+    `export const target = {
+      functions: ['read', 'write'], probe: () => ({}), connect: () => ({}),
+      promises: () => ({ consistency: 'linearizable' }),
+      resolveSettings({ size = '1', ...others }) {
+        if (Object.keys(others).length > 0) throw new Error('unknown setting');
+        return { bytes: size + '000' };
+      },
+      launch: ({ node, nodes, settings }) => ({ command: 'node', args: [node, String(nodes.length), settings.bytes] }),
+      ${members}
+    };`,
+  );
   const target = project.write(
     'service.mjs',
     `export const target = {
@@ -60,4 +75,49 @@ test.each<[Partial<RunFlags>, string, string]>([
   [{ set: ['db.nonsense=1'] }, USES, 'GONG-E466'],
 ])('%j with %s is refused', async (flags, uses, code) => {
   expect((await configure(flags, uses).then(() => undefined, explainError))?.code).toBe(code);
+});
+
+const USES_FILE = "{ bucket: { target: './store.mjs' } }";
+
+test('the server of a target file has its own nodes, names and settings, and an HTTP address', async () => {
+  const flags = { set: ['bucket.size=7'] };
+  const { target, nodes, settings } = await configure(flags, USES_FILE, 'nodes: 3');
+  const sample = buildSampleRequest(
+    { dataDir: '/data', settings, clientPort: 7000 },
+    nodes,
+    target.servers,
+  );
+  expect(settings).toEqual({ 'bucket.bytes': '7000' });
+  expect(target.launch?.({ ...sample, node: nodeId('bucket-2') }).args).toEqual([
+    'n2',
+    '3',
+    '7000',
+  ]);
+  const [{ bucket }] = JSON.parse(target.launch?.(sample).args[0] ?? '');
+  expect(bucket.urls).toEqual([7004, 7006, 7008].map((port) => `http://127.0.0.1:${port}`));
+});
+
+test.each([
+  ['', ['kill', 'pause']],
+  ["survives: ['pause']", ['pause']],
+  ["survives: ['kill:one']", []],
+  ["nodes: 3, survives: ['kill:one']", ['kill']],
+  ["survives: [], survivesWith: ({ bytes }) => (bytes === '1000' ? ['kill'] : [])", ['kill']],
+])('a hunt strikes the server of a file with "%s" by %j', async (members, kinds) => {
+  const drawable = listDrawableFaults(await configure({}, USES_FILE, members));
+  expect(drawable.filter(({ shape }) => shape === 'role=bucket').map(({ kind }) => kind)).toEqual(
+    kinds,
+  );
+});
+
+test.each<[Partial<RunFlags>, string, string, string]>([
+  [{}, "{ bucket: { target: './missing.ts' } }", '', 'GONG-E035'],
+  [{}, "{ bucket: { target: './service.mjs' } }", '', 'GONG-E143'],
+  [{}, USES_FILE, 'launch: undefined', 'GONG-E143'],
+  [{}, USES_FILE, 'nodes: 2, sharesDataDir: true', 'GONG-E143'],
+  [{}, USES_FILE, "roles: [{ name: 'disk' }]", 'GONG-E960'],
+  [{ set: ['bucket.nonsense=1'] }, USES_FILE, '', 'GONG-E148'],
+])('%j with %s and the members "%s" is refused', async (flags, uses, members, code) => {
+  const error = await configure(flags, uses, members).then(() => undefined, explainError);
+  expect(error?.code).toBe(code);
 });

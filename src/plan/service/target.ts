@@ -5,7 +5,7 @@ import { defined } from '../../lib/assert.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { INSTANCE_ROLE } from '../../lib/roles.ts';
 import type { UnparsedSettingValues } from '../../targets/define-settings.ts';
-import { awaitFirstInstance, findWhyNotServing, prepareServer } from './prepare.ts';
+import { findWhyNotServing, prepareServer } from './prepare.ts';
 import type { Server } from './servers.ts';
 
 /**
@@ -55,7 +55,6 @@ export function makeServiceTarget(
     ],
     servers: {
       list: servers.map((one) => one.describe(runSettings)),
-      awaitFirstInstance: (...start) => awaitFirstInstance(service, ...start),
       async isServing(role, cluster) {
         const [{ nodes }, target] = defined(
           [...targets].find(([one]) => one.role === role),
@@ -77,6 +76,7 @@ export function makeServiceTarget(
     ...(targets.values().some((one) => one.needsLinkProxies === true) && {
       needsLinkProxies: true,
     }),
+    launchNotes: () => [service, ...targets.values()].flatMap((one) => one.launchNotes?.() ?? []),
     withSettings: (settings) => makeServiceTarget(service, servers, settings),
     resolveSettings: (given) =>
       Object.assign(

@@ -101,6 +101,7 @@ const TRAIT_PROPERTIES: Record<keyof TargetTraits, keyof typeof TYPE_PREDICATES_
   survivesPowerFailure: 'function',
   faults: 'object',
   dataFiles: 'list of strings',
+  sharesDataDir: 'boolean',
   huntSettings: '{ always?: settings, sometimes?: settings[] }',
   valueBytesMax: 'positive integer',
   answersAlone: 'boolean',

@@ -94,6 +94,12 @@ class Directory:
                 if synced_page is not None:
                     mapped.flush(4096 * synced_page, 1)
 
+    def write_kept_mapping(self, name, at, byte):
+        if name not in self.kept:
+            with self.open(name) as file:
+                self.kept[name] = mmap.mmap(file.fileno(), 0)
+        self.kept[name][at] = byte
+
     def write_after_mprotect(self, name, byte):
         libc.mmap.restype = ctypes.c_void_p
         with self.open(name) as file:

@@ -36,54 +36,72 @@ export interface WatchedProgram extends AsyncDisposable {
   readonly node: NodeId;
   readonly root: string;
   readonly perform: Perform;
+  readonly performOn: (node: NodeId) => Perform;
+  readonly processes: ProcessControl;
   readonly faults: WatchedDiskFaults;
   readonly watcher: StorageWatcher;
   /** Resolves at the first exit that no fault has caused. */
   readonly crashed: Promise<NodeProcessEvent>;
 }
 
-/** Runs `file_operations.py` as the only node of a cluster with the system call filter. */
-export async function startWatchedProgram(model: StorageModel): Promise<WatchedProgram> {
+/**
+ * Runs `file_operations.py` as the node of a cluster with the system call filter.
+ *
+ * @param others - further nodes in the same directory
+ */
+export async function startWatchedProgram(
+  model: StorageModel,
+  others: readonly NodeId[] = [],
+): Promise<WatchedProgram> {
   await using owned = new AsyncDisposableStack();
   const { path: dataDir } = owned.use(mkdtempDisposableSync(path.join(tmpdir(), 'gong-')));
-  const [node, setup] = [nodeId('n1'), { dataDir, model }];
+  const node = nodeId('n1');
+  const nodes = [node, ...others];
+  const setup = { dataDir, model, sharers: others.length > 0 ? nodes : undefined };
   const root = path.join(dataDir, node);
   mkdirSync(root);
-  let pid: number | undefined;
-  let perform: Perform | undefined;
+  const pids = new Map<NodeId, number | undefined>();
+  const programs = new Map<NodeId, Perform>();
   const crash = Promise.withResolvers<NodeProcessEvent>();
   const children = new NodeProcesses((event) => {
     if (event.type === 'exited' && !event.isExpected) crash.resolve(event);
-    pid = event.type === 'spawned' ? event.pid : undefined;
+    pids.set(event.node, event.type === 'spawned' ? event.pid : undefined);
   });
   const watcher = owned.use(await StorageWatcher.start(setup, () => children.killAllNow()));
   children.watcher = watcher;
   owned.defer(() => children.stopAll(0));
   const spec = { command: 'python3', args: ['-B', FILE_OPERATIONS_PROGRAM, root], env: {} };
   const processes: ProcessControl = {
-    pid: () => pid,
-    start: () =>
-      children.start(node, spec, path.join(dataDir, 'log'), (_, { input, output }) => {
-        perform = connectToProgram(input, output);
+    pid: (one) => pids.get(one),
+    start: (one) =>
+      children.start(one, spec, path.join(dataDir, 'log'), (_, { input, output }) => {
+        programs.set(one, connectToProgram(input, output));
       }),
-    kill: () => children.kill(node),
-    pause: () => children.pause(node),
-    resume: () => children.resume(node),
+    kill: (one) => children.kill(one),
+    pause: (one) => children.pause(one),
+    resume: (one) => children.resume(one),
   };
   const allowExits = () => new DisposableStack();
-  const cluster = { nodes: [node], processes, isShuttingDown: false, allowExits };
+  const halt = async (some: readonly NodeId[]) => children.halt(some);
+  const cluster = { nodes, processes, isShuttingDown: false, allowExits, halt };
   const faults = new WatchedDiskFaults(cluster, setup, (request) => watcher.request(request));
-  await processes.start(node);
+  for (const one of nodes) await processes.start(one);
   await faults.markLoadStart();
   await faults.locator.markLoadStart();
   const running = owned.move();
+  const performOn =
+    (one: NodeId): Perform =>
+    (...operations) =>
+      defined(programs.get(one), 'the program has not started')(...operations);
   return {
     node,
     root,
     faults,
     watcher,
     crashed: crash.promise,
-    perform: (...operations) => defined(perform, 'the program has not started')(...operations),
+    perform: performOn(node),
+    performOn,
+    processes,
     [Symbol.asyncDispose]: () => running.disposeAsync(),
   };
 }
