@@ -29,7 +29,7 @@ export const sqlite: Scenario = {
     const cwd = project.path;
     await cp(path.join(ROOT, 'docs/examples/sqlite'), cwd, { recursive: true });
     await writeFile(path.join(cwd, 'undeclared.ts'), UNDECLARED_TARGET);
-    const load = '--duration 6s --nemesis-interval 2s --rate 100/s --seed 1 --no-html';
+    const load = '--duration 7s --nemesis-interval 2s --rate 100/s --seed 1 --no-html';
     for (const [flags, exit] of RUNS) {
       const args = `run --target ./${flags} ${load}`.split(' ');
       const { stdout } = await gong(args, { id, cwd, exit });
