@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { listAppend } from '../../workloads/isolation.ts';
+import { defined } from '../lib/assert.ts';
 import { MILLISECOND } from '../lib/duration.ts';
 import { planFault, runOnFakeStore } from './testing/fake-run.ts';
 
@@ -42,7 +43,7 @@ test('an optional fault of the first round is skipped after its latest time', as
 test('a node that gets only reads keeps the transactions without a write', async () => {
   const plan = [planFault('slow:one', 1, 3, { lane: 0, onlyReads: true })];
   const { faults, history } = await runOnFakeStore(plan, () => ({ workload: listAppend }));
-  const [{ victims = [], startedNs = 0, healedNs = 0 } = {}] = faults;
+  const { victims, startedNs, healedNs } = defined(faults[0], 'a fault');
   const kinds = history
     .filter(({ type, time }) => type === 'invoke' && time > startedNs && time < healedNs)
     .filter(({ node }) => victims.includes(node))

@@ -365,6 +365,43 @@ test('a hunt stops at its first finding, and writes a file whose options gong ru
   });
 });
 
+test('with --keep-going, one name after faults of other classes is another finding, and its workload waits', async () => {
+  using sample = await createSampleRunDirectory({ isStale: true });
+  const record = await readRunRecord(sample.paths.root);
+  const classes = [['restart'], ['network', 'restart'], ['disconnect'], []];
+  const ended = new AbortController();
+  const mixes: string[][] = [];
+  const { findings } = await hunt([], {
+    keepGoing: true,
+    signal: ended.signal,
+    observer: { trialEnded: () => classes.length === 0 && ended.abort(), print: () => {} },
+    async run({ options }) {
+      mixes.push(options.workload?.split(',') ?? []);
+      const failure = { kind: 'lost-write', exit: 1, finding: 'lost' } as const;
+      const failures = [{ ...failure, priorFaults: classes.shift() }];
+      const workloads = [{ name: 'register', exit: 1, record } as const];
+      return { ...failure, failures, why: undefined, record, workloads, seconds: 1 };
+    },
+  });
+  expect(findings.map(({ trial }) => trial)).toEqual([1, 3]);
+  expect(mixes.map((mix) => mix.includes('register'))).toEqual([true, false, false, false]);
+});
+
+test('a usage error behind the proxy of the clients does not end a hunt', async () => {
+  const ended = new AbortController();
+  const kinds: (string | undefined)[] = [];
+  const { trials } = await hunt([], {
+    signal: ended.signal,
+    observer: { trialEnded: () => kinds.at(-2) === 'disconnects' && ended.abort(), print() {} },
+    async run({ kind }) {
+      kinds.push(kind);
+      const exit = kind === 'disconnects' ? 64 : 0;
+      return { exit, finding: undefined, why: 'x', record: undefined, workloads: [], seconds: 1 };
+    },
+  });
+  expect([trials.inconclusive, kinds.at(-2)]).toEqual([1, 'disconnects']);
+});
+
 test('with --keep-going, a hunt reports each distinct finding once and exits with the worst', async () => {
   const { exit, findings } = await hunt([3, 6, 0, 6], { keepGoing: true });
   expect([exit, findings.map(({ trial }) => trial)]).toEqual([6, [1, 2]]);

@@ -140,7 +140,7 @@ class Hunt {
   readonly #passed = new PassedTrials();
   readonly #logLines: LogLineCounts;
   /** The first trial of each finding. */
-  readonly #failures = new Map<string, SavedFailure>();
+  readonly #failures: SavedFailure[] = [];
   readonly #notes = new Set<string>();
   readonly #runs: SearchRun[] = [];
   readonly #evidence: HuntEvidence;
@@ -371,7 +371,7 @@ class Hunt {
     const why = classifyRunExit(result.exit) === 'failed' ? undefined : findFinalOutage(record);
     if (record === undefined || (why === undefined && !hasExcusedViolations(result)))
       return undefined;
-    const isCause = why !== undefined && this.#failures.size === 0;
+    const isCause = why !== undefined && this.#failures.length === 0;
     const directory = await this.#evidence.saveTrial(trial, record, isCause);
     if (why !== undefined) this.#outage = { number, why, directory };
     return directory;
@@ -384,9 +384,7 @@ class Hunt {
     const { exit, why, excused, durability } = result;
     const isFailed = classifyRunExit(exit) === 'failed';
     const isLast = isFailed && !keepGoing && !this.#isKnown(result);
-    const known = [...this.#failures.values()].flatMap((one) =>
-      one.isKnown ? [] : one.result.exit,
-    );
+    const known = this.#failures.flatMap((one) => (one.isKnown ? [] : one.result.exit));
     // A parallel trial that fails after the first finding counts only if it is worse.
     const isLate = isLast && known.includes(worstExit([...known, exit]));
     const isCounted = !isLate;
@@ -408,7 +406,7 @@ class Hunt {
   }
 
   async #announceLastFinding(): Promise<void> {
-    const failure = defined([...this.#failures.values()].at(-1), 'no finding was saved');
+    const failure = defined(this.#failures.at(-1), 'no finding was saved');
     this.#request.observer.findingEstablished?.(await this.#shrinkFinding(failure, undefined));
   }
 
@@ -417,15 +415,17 @@ class Hunt {
     const { record, exit, finding: name = exitCodeName(exit) } = ended.result;
     // A new finding may have the name of a known one.
     const isKnown = this.#isKnown(ended.result);
-    const key = `${isKnown} ${name}`;
-    const isSaved = this.#failures.has(key) || this.#failures.has(`false ${name}`);
+    const isSaved = this.#failures.some(
+      (one) =>
+        one.name === name && (isKnown || !one.isKnown) && mayShareFaults(one.result, ended.result),
+    );
     if (record === undefined || isSaved) return undefined;
     const used = dropUnusedFaults(ended.trial, record);
     const { kind } = identifyFailure(ended.result);
     const replay = { trial: used, finding: name, kind, reproduction: null };
     const directory = await this.#evidence.saveFinding(ended.trial, record, replay);
     const failure = { ...ended, name, directory, used, kind, isKnown };
-    this.#failures.set(key, failure);
+    this.#failures.push(failure);
     await this.#request.observer.findingSaved?.(await this.#shrinkFinding(failure, undefined));
     return directory;
   }
@@ -438,7 +438,7 @@ class Hunt {
     if (this.#directory === undefined) return;
     const { defect } = this.#request;
     const replays = Array.from(
-      this.#failures.values(),
+      this.#failures,
       ({ directory }) => locateReplay(directory, null, defect).command,
     );
     const soFar = decideOutcome(tolerateInconclusiveRuns(this.#runs));
@@ -501,7 +501,7 @@ class Hunt {
 
   async #shrinkFindings(): Promise<readonly HuntFinding[]> {
     const { budgetNs, shrinkBudgetNs, limitNs = Infinity } = this.#request;
-    const saved = [...this.#failures.values()];
+    const saved = [...this.#failures];
     const leastNs = Math.min(budgetNs, SHRINK_BUDGET_NS_MIN);
     const nowNs = this.#elapsedNs();
     const endNs = Math.min(
@@ -517,7 +517,7 @@ class Hunt {
       findings.push(await this.#shrinkFinding(failure, ownEndNs));
     }
     // The repeats may have added findings, which get no time of their own.
-    for (const failure of this.#failures.values().drop(saved.length))
+    for (const failure of this.#failures.slice(saved.length))
       findings.push(await this.#shrinkFinding(failure, undefined));
     return findings;
   }
@@ -632,4 +632,12 @@ function identifyFailure({ finding = '', failures = [], exit }: TrialResult): Fi
   const kind = kindToReproduce(failures.filter((one) => one.exit === exit));
   const named = failures.find((one) => one.finding === finding);
   return { finding, kind, cause: inferCause({ ...named, kind }) };
+}
+
+/** Two failures of one name are different findings if each followed only faults of other classes. */
+function mayShareFaults(...results: readonly [TrialResult, TrialResult]): boolean {
+  const [first = [], second = []] = results.map(
+    ({ finding, failures }) => failures?.find((one) => one.finding === finding)?.priorFaults,
+  );
+  return first.length === 0 || second.length === 0 || first.some((one) => second.includes(one));
 }

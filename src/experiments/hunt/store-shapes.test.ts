@@ -230,7 +230,9 @@ test('a hunt of one node spends most of its time on crashes, and hardly any on p
   // The run skips what a slow store has no time for, and waits for service before each crash.
   expect(first?.faults.filter(({ isOptional }) => !isOptional)).toHaveLength(1);
   expect(first?.faults.every(({ on, lane }) => on === 'write' && lane === 0)).toBe(true);
-  expect(first?.faults.slice(2).every(({ isOptional, latestNs }) => isOptional && latestNs)).toBe(true);
+  expect(first?.faults.slice(2).every(({ isOptional, latestNs }) => isOptional && latestNs)).toBe(
+    true,
+  );
 });
 
 test.each([

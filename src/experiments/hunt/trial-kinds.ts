@@ -312,7 +312,7 @@ export const DISCONNECT_TRIALS: TrialKind = defineScenarioKind(
   {
     name: 'disconnects',
     lengthNs: 9 * SECOND,
-    purpose: 'any',
+    purpose: 'writes',
     startsWithoutRepairs: true,
     share: (state) => (hasHadTrial(state, 'disconnects') ? 6 : QUICK),
   },

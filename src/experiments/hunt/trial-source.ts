@@ -113,6 +113,8 @@ export class TrialSource {
   readonly #quietTimes = new QuietTimeBudget();
   readonly #planned = new WeakMap<Trial, PlannedTurns>();
   readonly #provenKinds = new Set<string>();
+  /** The violations of each workload. With `--keep-going`, one that recurs ends a trial before the others have been tested. */
+  readonly #violations = new Map<string, number>();
   #sites: SiteMemory;
   /** The trials under the system call filter that found sites, found none, and did not start. */
   readonly #filtered = { withSites: 0, withoutSites: 0, unstarted: 0 };
@@ -371,7 +373,7 @@ export class TrialSource {
   }
 
   #drawMix(
-    { kind, state }: Candidate,
+    { kind, state, share }: Candidate,
     isFirst: boolean,
     random: SeededRandomGenerator,
   ): WorkloadMix {
@@ -385,13 +387,17 @@ export class TrialSource {
     const isFree = kind.purpose === 'contention' || this.#drawn % FREE_MIX_PERIOD === 0;
     const leads =
       kind.purpose === 'transactions' || (state.means.isTiered && kind.purpose !== 'contention');
+    const countViolations = ({ workload }: WorkloadChoice): number =>
+      isFree && share !== QUICK ? 0 : (this.#violations.get(workload.name) ?? 0);
     const request = {
       transactions: leads ? 'first' : isFree ? 'in-turn' : 'included',
       purpose: isFirst ? 'calibration' : this.#choosePurpose({ kind, state }),
       readMode,
       clients: options.concurrency === undefined ? undefined : sumLoads(space.base).concurrency,
       order: (choices: readonly WorkloadChoice[]) =>
-        turns.order(choices, (one) => workloadKey(kind, one)),
+        turns
+          .order(choices, (one) => workloadKey(kind, one))
+          .toSorted((a, b) => countViolations(a) - countViolations(b)),
     } as const;
     return drawWorkloadMix(space, request, random);
   }
@@ -458,6 +464,8 @@ export class TrialSource {
     ];
     this.#turns.settle(taken, performed, Date.now());
     this.#allowance.end(trial, result.seconds * SECOND);
+    for (const { name } of workloads.filter((one) => one.exit === EXIT.violation))
+      this.#violations.set(name, (this.#violations.get(name) ?? 0) + 1);
     this.#needsPeers ||= isSingleNode && !hasResult(result);
     this.#bypassesProxy ||=
       kind === DISCONNECT_TRIALS &&

@@ -1,4 +1,5 @@
 /** Derives what is known about the cause of a failure, and decides whether two causes contradict. */
+import { disconnect } from '../../../nemesis/disconnect.ts';
 import { lookUpEffects } from '../../../nemesis/index.ts';
 import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
 import type { FaultEffect } from '../../contracts/fault-effects.ts';
@@ -66,6 +67,8 @@ export function classifyFaults(
   faults: readonly { readonly kind: string; readonly shape?: string | undefined }[],
 ): readonly string[] {
   const classes = faults.flatMap(({ kind, shape = '' }) => {
+    // A disconnect leaves the links between the nodes alone, so it is a class of its own.
+    if (kind === disconnect.kind) return kind;
     const own = lookUpEffects({ kind, shape }).flatMap((effect) => CLASS_BY_EFFECT[effect] ?? []);
     return own.length > 0 ? own : kind;
   });

@@ -10,6 +10,8 @@ import type { Diagnosis } from '../../../results/diagnosis.ts';
 const READ_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get', 'list', 'poll', 'watch']);
 const VALUE_LENGTH_MAX = 80;
 const NAMED_REQUESTS_MAX = 2;
+const TYPICAL_CAUSE =
+  'the store performs a request of which it has received only a part, or undoes a cancelled one wrongly';
 
 interface RecordedEvent {
   readonly type: string;
@@ -54,7 +56,8 @@ export async function nameAbandonedRequests(
   return diagnoses.map((one) => {
     const fact = stateAbandonedRequests(one, scanned);
     if (fact === undefined) return one;
-    return { ...one, summary: `${one.summary}; ${fact}`, facts: [...one.facts, fact] };
+    const [summary, typicalCause] = [`${one.summary}; ${fact}`, one.typicalCause ?? TYPICAL_CAUSE];
+    return { ...one, summary, facts: [...one.facts, fact], typicalCause };
   });
 }
 
@@ -91,7 +94,9 @@ function parseEvent(text: string): RecordedEvent | undefined {
 
 function listKeys({ key, f, value }: RecordedEvent): readonly string[] {
   if (key !== undefined) return [key];
-  return f === 'txn' && isTxnStepList(value) ? value.map((step) => String(step[1])) : [];
+  return f === 'txn' && isTxnStepList(value)
+    ? value.map((step) => step[1]).filter((one) => typeof one === 'string')
+    : [];
 }
 
 function isRead({ f, value }: Request): boolean {
