@@ -541,7 +541,9 @@ export interface TargetTraits {
   readonly dataFiles?: readonly string[] | undefined;
   /**
    * True if all nodes get the same `dataDir`, as processes that open one database file. The first node
-   * starts alone. Requires `--cluster local` or `netns`, and [limits the faults](storage-faults.md#a-shared-data-directory).
+   * starts alone. `power` and `disk` then have only their shapes for all nodes, and `wipe`, `damage` and `--cluster docker`
+   * are refused, as is a full or read-only disk with `--cluster netns`. By default, Gong recognizes commands that all name
+   * the directory of n1, but refuses a fault only when it is due.
    */
   readonly sharesDataDir?: boolean;
   /** The settings that a hunt applies unless `--set` overrides them. Requires `resolveSettings`. */
@@ -760,6 +762,8 @@ export interface Target extends TargetTraits {
   readonly probeFix?: string;
   /** Called when the cluster has started, before the first `probe` or `connect`. */
   attach?(context: ClientContext): AttachedClients;
+  /** Called instead of `attach` for a server in `uses`, if its `probe` needs the settings or prepares the store. */
+  attachAsServer?(settings: Readonly<Record<string, string>>): void;
   /** Waits until this many further clients of a node can work without a delay. */
   prepareClients?(url: string, options: ConnectOptions, clients: number): Promise<void>;
   /** True if the user's code performs the operations, so that a workload may define their meaning. */

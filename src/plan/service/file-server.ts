@@ -66,10 +66,10 @@ function adaptToServer(role: string, target: Target): Target {
     },
     promises: (context) => target.promises({ ...context, settings: toOwn(context.settings) }),
     survivesWith: (settings, nodes) => target.survivesWith?.(toOwn(settings), nodes) ?? [],
-    launch: (request) =>
-      defined(
-        target.launch?.({ ...request, settings: toOwn(request.settings) }),
-        'no launch function',
-      ),
+    launch(request) {
+      const settings = toOwn(request.settings);
+      target.attachAsServer?.(settings);
+      return defined(target.launch?.({ ...request, settings }), 'no launch function');
+    },
   };
 }

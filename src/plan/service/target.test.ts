@@ -5,6 +5,7 @@ import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { explainError } from '../../lib/failure-message.ts';
 import { DEFAULT_RUN_FLAGS, type RunFlags } from '../../lib/options/values.ts';
 import { planFlat } from '../../dev/testing/flat-plan.ts';
+import { errorResponse, MOCK_BUCKET, MockS3Store } from '../../targets/s3/testing/mock-store.ts';
 import { listDrawableFaults } from '../faults/drawable-faults.ts';
 
 const USES = "{ db: { target: 'postgres' }, cache: { target: 'redis' } }";
@@ -120,4 +121,26 @@ test.each<[Partial<RunFlags>, string, string, string]>([
 ])('%j with %s and the members "%s" is refused', async (flags, uses, members, code) => {
   const error = await configure(flags, uses, members).then(() => undefined, explainError);
   expect(error?.code).toBe(code);
+});
+
+test('a server with the client s3 gets its bucket before the instances start', async () => {
+  let hasBucket = false;
+  await using store = await MockS3Store.start({
+    login: { accessKeyId: 'gong-test', secretAccessKey: 'gong-test-secret' },
+    intercept({ method, object }, serve) {
+      hasBucket ||= method === 'PUT' && object === '';
+      return hasBucket ? serve() : errorResponse(404, 'NoSuchBucket');
+    },
+  });
+  const members = "client: { builtIn: 's3' }, connect: undefined, probe: undefined";
+  const flags = { set: [`bucket.s3.bucket=${MOCK_BUCKET}`] };
+  const { target, nodes, settings } = await configure(flags, USES_FILE, members);
+  const sample = buildSampleRequest(
+    { dataDir: '/data', settings, clientPort: 7000 },
+    nodes,
+    target.servers,
+  );
+  target.launch?.({ ...sample, node: nodeId('bucket') });
+  expect(await target.servers?.isServing('bucket', { url: () => store.origin })).toBe(true);
+  expect(hasBucket).toBe(true);
 });

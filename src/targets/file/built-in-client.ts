@@ -125,6 +125,7 @@ export function addBuiltInClient(
       definition.probe === undefined && {
         serverVersion: async (...args) => configured.serverVersion?.(...args),
       }),
+    attachAsServer: (settings) => configured.attachAsServer?.(settings),
     attach(context) {
       const attached = new AsyncDisposableStack();
       attached.use(own.attach?.(context));

@@ -68,6 +68,10 @@ export function makeS3Target(): Target {
         [Symbol.asyncDispose]: async () => {},
       };
     },
+    attachAsServer(given) {
+      settings = s3Settings.parse(selectOwn(given));
+      prober.allowCreation();
+    },
     probe: (url, timeoutNs) =>
       prober.probe(url, timeoutNs).catch((error: unknown) => {
         // The clients report the request limit. The node must not seem to be down.
