@@ -18,7 +18,13 @@ async function plan(flags: Partial<RunFlags>, scheduled?: object) {
   );
   const faults = [{ at: '2s', duration: '1s', ...scheduled }];
   const schedule = scheduled && project.writeJson('faults.json', { schema: 1, faults });
-  return await planFlat({ ...DEFAULT_RUN_FLAGS, target, schedule, dryRun: true, ...flags });
+  return await planFlat({
+    ...DEFAULT_RUN_FLAGS,
+    target,
+    ...(schedule && { schedule }),
+    dryRun: true,
+    ...flags,
+  });
 }
 
 const isLinux = process.platform === 'linux';
