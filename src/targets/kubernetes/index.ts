@@ -1,5 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import tls from 'node:tls';
 import type { ConsistencyPromise, LaunchableTarget, Target } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
@@ -32,6 +33,16 @@ const FATAL_LOG_PATTERNS = [
   /^F\d{4} (?!.*(PostStartHook .* failed|context deadline exceeded))/,
 ];
 
+/** The certificate names the server, and not the proxy. */
+function viaProxy({ url, credentials }: ApiServer, proxyUrl: string): ApiServer {
+  const checkServerIdentity: typeof tls.checkServerIdentity = (_, certificate) =>
+    tls.checkServerIdentity(new URL(url).hostname, certificate);
+  return {
+    url: `https://${new URL(proxyUrl).host}`,
+    credentials: { ...credentials, tls: { ...credentials.tls, checkServerIdentity } },
+  };
+}
+
 /** Creates the target for the Kubernetes API. Its nodes are API servers and etcd members. */
 export function makeKubernetesTarget(): Target & LaunchableTarget {
   const launcher = new KubernetesLauncher();
@@ -46,7 +57,12 @@ export function makeKubernetesTarget(): Target & LaunchableTarget {
     running === undefined
       ? launcher.findApiServer(url)
       : { url, credentials: running.credentials, renewal: running.renewal };
-  const serverAt = (url: string): ApiServer => defined(findServer(url), `${url} has not started`);
+  /** The URL of the server behind each proxy of the clients. */
+  let proxied: ReadonlyMap<string | undefined, string> = new Map();
+  const serverAt = (url: string): ApiServer => {
+    const server = defined(findServer(proxied.get(url) ?? url), `${url} has not started`);
+    return proxied.has(url) ? viaProxy(server, url) : server;
+  };
 
   const target: Target & LaunchableTarget = {
     name: 'kubernetes',
@@ -116,6 +132,7 @@ export function makeKubernetesTarget(): Target & LaunchableTarget {
       });
       const prober = new ApiServerProber();
       attached = { namespace, prober };
+      proxied = new Map(cluster.nodes.map((one) => [cluster.proxiedUrl?.(one), cluster.url(one)]));
       return {
         async [Symbol.asyncDispose]() {
           await prober[Symbol.asyncDispose]();

@@ -76,7 +76,8 @@ export const cockroachdbCommands: Scenario = {
     const { sentence, primary } = await runCommand<ComparisonDocument>(comparison, id, variants);
     log(sentence);
     must(primary.answer === 'better', sentence);
-    const hunt = `hunt --cluster netns --budget ${isShort ? '2m' : '10m'} --no-shrink`;
+    // CockroachDB 19.2.7 lets two racing inserts of one key succeed.
+    const hunt = `hunt --cluster netns --no-absent-keys --budget ${isShort ? '2m' : '10m'} --no-shrink`;
     const { trials } = await runCommand<HuntResult>(hunt, id);
     log(`hunt: ${JSON.stringify(trials)}`);
     if (trials.passed <= trials.inconclusive)

@@ -50,6 +50,12 @@ const TWO_LOCK_HOLDERS_FINDING: ExpectedAnomaly = {
     failures.some(({ couldNotPlace: { f, applied } }) => f === 'acquire' && applied),
 };
 
+const TWO_CREATES_FINDING: ExpectedAnomaly = {
+  name: 'two inserts of one key',
+  isIn: ({ failures }) =>
+    failures.some(({ couldNotPlace: { f, applied } }) => f === 'cas' && applied),
+};
+
 const LOST_UPDATES_FINDING: ExpectedAnomaly = {
   name: 'lost updates',
   isIn: ({ transactions }) =>
@@ -82,7 +88,8 @@ function makeCockroachCase(workload: string, promise: string): TrackRecordCase {
     name: `CockroachDB, \`${workload}\``,
     target: 'cockroachdb',
     promise,
-    flags: `--cluster netns --workload ${workload} --nemesis partition:leader,kill:leader,pause:leader`,
+    // The racing inserts of `register` have a case of their own.
+    flags: `--cluster netns --workload ${workload} --no-absent-keys --nemesis partition:leader,kill:leader,pause:leader`,
     rate: 50,
     // Each fault lasts until the lease has expired, which extends the run.
     seconds: 18,
@@ -222,6 +229,13 @@ export const TRACK_RECORD_CASES: readonly TrackRecordCase[] = [
   makeCockroachCase('register', 'linearizable'),
   makeCockroachCase('bank', 'serializable'),
   makeCockroachCase('list-append', 'serializable'),
+  {
+    name: 'CockroachDB, racing inserts',
+    target: 'cockroachdb',
+    promise: 'linearizable',
+    flags: '--workload register',
+    finding: TWO_CREATES_FINDING,
+  },
   {
     name: 'CockroachDB, `historical`',
     target: 'cockroachdb',
