@@ -164,6 +164,11 @@ const onceWithoutFilter = defineQuickKind(
 );
 const quickFaults: TrialKind = {
   ...onceWithoutFilter,
+  // The first trials of a store with tiers leave few kinds, which would hardly fill a trial of their own.
+  share: (state) =>
+    state.means.isTiered && !hasHadTrial(state, 'storage') && STORAGE_TRIALS.share(state) > 0
+      ? 0
+      : onceWithoutFilter.share(state),
   draw(request, state) {
     const once = onceWithoutFilter.draw(request, state);
     const { isTiered } = state.means;
@@ -204,7 +209,11 @@ export const STORAGE_TRIALS: TrialKind = defineScenarioKind(
     lengthNs: 20 * SECOND,
     purpose: 'writes',
     isStorage: true,
-    share: (state) => (!hasHadTrial(state, 'storage') ? QUICK : state.hasUntestedSites ? 30 : 12),
+    share(state) {
+      // In a store with tiers, the power failures take a whole trial.
+      const isDue = state.means.isTiered && hasUntried(state, isStorage);
+      return !hasHadTrial(state, 'storage') || isDue ? QUICK : state.hasUntestedSites ? 30 : 12;
+    },
   },
   isStorage,
 );
@@ -228,7 +237,8 @@ const quickStorage: TrialKind = {
   isStorage: true,
   share: (state) =>
     [diskTrials, STORAGE_TRIALS].some(
-      (one) => one.share(state) > 0 && !hasHadTrial(state, one.name),
+      (one) =>
+        one.share(state) === QUICK || (one.share(state) > 0 && !hasHadTrial(state, one.name)),
     )
       ? 0
       : onceWithFilter.share(state),
