@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { planHunt, type PlannedHunt, type PlanRequest } from '../../dev/testing/planned-trials.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, parseDuration, SECOND } from '../../lib/duration.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import type { ReplayOptions } from '../../plan/replay-file.ts';
@@ -73,16 +74,12 @@ test('in a store with tiers, crashes meet many commits, a long absence and a clo
     expect(options.workload).toBe('list-append');
     expect(options.set).toContain('workload.keys=1024');
   }
-  for (const [trial, roles] of [
-    [noise, 3],
-    [outages, 2],
-  ] as const) {
-    const step = listFaults(trial).find(({ kind }) => kind === 'clock');
-    const restarts = listFaults(trial).filter(
-      ({ kind, atNs }) => kind === 'kill' && atNs > (step?.atNs ?? Infinity),
-    );
-    expect(new Set(restarts.map(({ shape }) => shape)).size).toBe(roles);
-  }
+  const step = listFaults(outages).find(({ kind }) => kind === 'clock');
+  const restarts = listFaults(outages).filter(({ atNs }) => atNs > (step?.atNs ?? Infinity));
+  expect(nameFaults([{ ...defined(outages[0], 'a trial'), faults: restarts }])).toEqual([
+    'kill:role=clerk',
+    'kill:role=shard',
+  ]);
   const absences = listFaults(outages).filter(
     ({ kind, durationNs }) => kind === 'kill' && durationNs > 5 * SECOND,
   );

@@ -209,11 +209,7 @@ export const STORAGE_TRIALS: TrialKind = defineScenarioKind(
     lengthNs: 20 * SECOND,
     purpose: 'writes',
     isStorage: true,
-    share(state) {
-      // In a store with tiers, the power failures take a whole trial.
-      const isDue = state.means.isTiered && hasUntried(state, isStorage);
-      return !hasHadTrial(state, 'storage') || isDue ? QUICK : state.hasUntestedSites ? 30 : 12;
-    },
+    share: (state) => (!hasHadTrial(state, 'storage') ? QUICK : state.hasUntestedSites ? 30 : 12),
   },
   isStorage,
 );
@@ -235,13 +231,14 @@ const onceWithFilter = defineQuickKind('quick-storage', needsFilter);
 const quickStorage: TrialKind = {
   ...onceWithFilter,
   isStorage: true,
-  share: (state) =>
-    [diskTrials, STORAGE_TRIALS].some(
-      (one) =>
-        one.share(state) === QUICK || (one.share(state) > 0 && !hasHadTrial(state, one.name)),
-    )
-      ? 0
-      : onceWithFilter.share(state),
+  share(state) {
+    const isEarly = [diskTrials, STORAGE_TRIALS].some(
+      (one) => one.share(state) > 0 && !hasHadTrial(state, one.name),
+    );
+    // In a store with tiers, the power failures take the first storage trial, and the crash points the next.
+    const isWaiting = state.means.isTiered && hasUntried(state, isStorage);
+    return isEarly || isWaiting ? 0 : onceWithFilter.share(state);
+  },
 };
 
 const writingTrials = defineScenarioKind(

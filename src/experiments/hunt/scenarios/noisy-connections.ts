@@ -38,7 +38,9 @@ export const noisyConnections: HuntScenario = {
     // The instance of a service need not be able to start while its connections break.
     if (mayOverlap && !schedule.context.isService) addKills(schedule, endNs);
     // The step or its heal sets the clocks back, and a node that then restarts must not reissue a timestamp.
-    if (mayOverlap && turn % 3 === 2 && limits.faultsAtOnce > LANES.clocks) {
+    // In a store with tiers, such a step may keep locks from expiring, so it occurs less often.
+    const period = schedule.context.isTiered ? 6 : 2;
+    if (mayOverlap && turn % period === period - 1 && limits.faultsAtOnce > LANES.clocks) {
       const step = schedule.find([isClockStep], 'all');
       schedule.addAlongside(step, durationNs, { lane: LANES.clocks, isOptional: true });
     }

@@ -2,10 +2,16 @@ import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { drawLogUniform } from '../schedules.ts';
 import type { HuntScenario } from './scenario.ts';
 
-/** A node without peers often coordinates periodic work, such as a rebalancing, which must fall into its turn. */
-const TURN_NS = { ofSingleNode: 7 * SECOND, ofOthers: 4 * SECOND };
-/** A read on fast links fits several times into this delay, and the delay into ordinary timeouts. */
-const DELAY_NS = { first: 100 * MILLISECOND, min: 20 * MILLISECOND, max: 400 * MILLISECOND };
+/**
+ * The first turn of each sender. A node without peers often coordinates periodic work, such as a
+ * rebalancing, which must fall into its turn. The others must still commit before their locks expire.
+ */
+const TURNS = {
+  ofSingleNode: { durationNs: 7 * SECOND, delayNs: 200 * MILLISECOND },
+  ofOthers: { durationNs: 4 * SECOND, delayNs: 100 * MILLISECOND },
+};
+/** A read on fast links fits several times into these delays, and a delay into ordinary timeouts. */
+const DELAY_NS = { min: 20 * MILLISECOND, max: 400 * MILLISECOND };
 /** The fault that keeps the writes from the reader must not slow it down. */
 const READER_DELAY_NS = MILLISECOND;
 const LANES = { slow: 0, reader: 1 };
@@ -30,11 +36,9 @@ export const readingFrontend: HuntScenario = {
     const senders = [writer, ...backends];
     for (const sender of schedule.isVariation ? schedule.random.shuffle(senders) : senders) {
       if (!schedule.hasTime()) break;
-      const delayNs = schedule.isVariation
-        ? drawLogUniform(DELAY_NS, schedule.random)
-        : DELAY_NS.first;
       const isSingle = roles.some(({ name, nodes }) => name === sender && nodes === 1);
-      const durationNs = TURN_NS[isSingle ? 'ofSingleNode' : 'ofOthers'];
+      const { durationNs, delayNs: firstNs } = TURNS[isSingle ? 'ofSingleNode' : 'ofOthers'];
+      const delayNs = schedule.isVariation ? drawLogUniform(DELAY_NS, schedule.random) : firstNs;
       // The nodes of a role may only answer requests.
       const details = { lane: LANES.slow, delayNs, isOptional: true };
       schedule.add({ kind, shape: `sender=${sender}` }, durationNs, details);
