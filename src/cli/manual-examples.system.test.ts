@@ -18,6 +18,7 @@ import {
   readCodeBlocks,
   listManualPages,
   readNamedCodeBlock,
+  TUTORIAL_PAGE,
 } from '../dev/testing/manual.ts';
 
 // The timeouts allow for a busy machine.
@@ -29,11 +30,13 @@ const ROOT = path.resolve(import.meta.dirname, '../..');
  * Each block of commands runs unchanged in its own shell, with these exceptions:
  *
  * - `gong run`, `test`, `hunt`, `nightly`, `compare`, `sweep`, `bench`, `target fetch` and `stale` without a file get
- *   `--dry-run`, so they are parsed and planned but start nothing. `gong init` skips its first run.
+ *   `--dry-run`, so they are parsed and planned but start nothing. `gong init` skips its first run,
+ *   and may replace the target file of the tutorial.
  * - Commands with `--compose` do not run. The scenario `compose` covers them.
  * - `gong sim --seeds` skips the corpus, and `gong serve` only prints its help.
  * - `gong image` finds no Docker engine and must exit with 75 after parsing its flags.
  * - `npm` and other `npx` tools do not run, but the script or tool must exist.
+ * - The examples of the installed package are those of the repository.
  * - Node ports are replaced by free ports, and `/tmp` by the test's directory.
  *
  * Each command must exit with 0, or with the code in its comment (`# exit 1`). A search for a
@@ -46,7 +49,7 @@ gong() {
   local -x WRITER_URL=$scheme://127.0.0.1:1 READER_URL=$scheme://127.0.0.1:2 PROXY_URL=$scheme://127.0.0.1:3
   case $1 in
     run | test | hunt | nightly | compare | sweep | bench) "$NODE" "$GONG" "$@" --dry-run ;;
-    init) "$NODE" "$GONG" "$@" --no-check ;;
+    init) case "$*" in *--target*) ;; *) rm gong-target.ts ;; esac; "$NODE" "$GONG" "$@" --no-check ;;
     stale) "$NODE" "$GONG" "$@" $(case "$*" in *--read-modes* | *--target*) echo --dry-run ;; esac) ;;
     serve) "$NODE" "$GONG" "$@" --help ;;
     target) "$NODE" "$GONG" "$@" $([ "$2" = fetch ] && echo --dry-run) ;;
@@ -123,6 +126,7 @@ async function run(commands: readonly string[]): Promise<ShellResult> {
   await using claimed = await claimPorts(4);
   const script = lines
     .join('\n')
+    .replaceAll('node_modules/gong/docs/', 'docs/')
     .replaceAll('/tmp/', `${directory}/`)
     .replaceAll(PORTS, (port) =>
       String(claimed.ports[['7001', '7002', '7101', '7102'].indexOf(port)]),
@@ -144,11 +148,6 @@ beforeAll(async () => {
     writeFileSync(path.join(directory, name), `#!/bin/sh\nexec ${commandOf(file)}\n`, {
       mode: 0o755,
     });
-  const brought = Object.entries(INPUT_FILES).map(([file, text]) => ({ file, text }));
-  for (const { file: name, text } of [...brought, ...shown]) {
-    writeFileSync(path.join(directory, name), text);
-    if (name.endsWith('.sh')) chmodSync(path.join(directory, name), 0o755);
-  }
   // This run creates `results/latest` with faults to replay. Its sanity checks need not pass.
   const firstRun = await shell(
     '"$NODE" "$GONG" run --nodes 3 --duration 5s --nemesis kill:one --nemesis-interval 2s',
@@ -157,8 +156,17 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
+function writeInputFiles(): void {
+  const brought = Object.entries(INPUT_FILES).map(([file, text]) => ({ file, text }));
+  for (const { file: name, text } of [...brought, ...shown]) {
+    writeFileSync(path.join(directory, name), text);
+    if (name.endsWith('.sh')) chmodSync(path.join(directory, name), 0o755);
+  }
+}
+
 /** Returns the commands of a page that fail, and the documented output that they do not print. */
 async function checkPage(page: string): Promise<readonly string[]> {
+  writeInputFiles();
   const problems: string[] = [];
   let printed: string | undefined;
   for (const block of readCodeBlocks(page)) {
@@ -182,7 +190,8 @@ async function checkPage(page: string): Promise<readonly string[]> {
   return problems;
 }
 
-test.each(listManualPages())(
+// The scenario `tutorial` performs that page in full.
+test.each(listManualPages().filter((page) => page !== TUTORIAL_PAGE))(
   'every command in %s works and prints the documented output',
   async (page) => {
     expect(await checkPage(page)).toEqual([]);
@@ -205,8 +214,8 @@ const COMPILED = {
   'stale-read.ts': 'checker/testing/examples/stale-read.ts',
   'lost-update.ts': 'checker/testing/examples/lost-update.ts',
   'check-account.ts': 'checker/testing/examples/check-account.ts',
-  'target.ts': 'docs/examples/shop/target.ts',
-  'seats.ts': 'docs/examples/booking/seats.ts',
+  'gong-target.ts': 'docs/examples/tickets/gong-target.ts',
+  'gong-workload.ts': 'docs/examples/tickets/gong-workload.ts',
   'step-down.ts': 'docs/examples/booking/step-down.ts',
   'booking.test.ts': 'docs/examples/booking/booking.test.ts',
 };
@@ -220,6 +229,11 @@ test('every TypeScript example in the manual matches a type-checked file', () =>
       .replace("'../../models/examples/", "'./");
     expect(readNamedCodeBlock(name), file).toBe(text);
   }
+});
+
+test('the service of the tutorial matches its example file', () => {
+  const example = readFileSync(path.join(ROOT, 'docs/examples/tickets/service.mjs'), 'utf8');
+  expect(readNamedCodeBlock('service.mjs')).toBe(example);
 });
 
 test('the example target file has at most 60 lines', () => {

@@ -39,7 +39,7 @@ export function requireDeclaredSteps(
       code: 'GONG-E147',
       what: `${target.name} does not support workload.${name}`,
       why: `the target does not declare the transaction step "${step}"`,
-      fix: `remove the setting, or implement the step and list it in steps (docs/guides/transactions.md)`,
+      fix: `remove the setting, or implement the step and list it in steps (docs/reference/transactions.md)`,
     });
   }
 }

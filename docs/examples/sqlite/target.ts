@@ -6,6 +6,7 @@ export const target: TargetDefinition = {
   nodes: 1,
   sharesDataDir: true,
   functions: ['read', 'write', 'cas'],
+  valueBytesMax: 1_000_000,
   survives: ['kill', 'pause', 'power', 'disk'],
   promises: () => ({ consistency: 'linearizable' }),
   // With synchronous=normal, a power failure loses acknowledged writes.

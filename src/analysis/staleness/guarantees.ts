@@ -1,6 +1,6 @@
 /**
  * The session guarantees of Terry et al. (Session guarantees for weakly consistent replicated data,
- * PDIS 1994). Each is checked per key. `docs/reference/session-guarantees.md` has the definitions.
+ * PDIS 1994). Each is checked per key. `docs/reference/staleness.md` has the definitions.
  */
 export const SESSION_GUARANTEES = [
   'readYourWrites',

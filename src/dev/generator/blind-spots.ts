@@ -41,7 +41,7 @@ export const BLIND_SPOTS: readonly BlindSpot[] = [
   },
   {
     bug: 'Any bug that shows only after a crash, or in reads that may lag.',
-    runs: 'Runs with kills and a declared [loss](violations.md#losses).',
+    runs: 'Runs with kills and a declared [loss](excuses.md#losses).',
     explanation:
       'The affected writes may lie in a window, where a correct store can lose them. Run without faults too.',
     covers: (setup, { differences, differencesBeforeCrash }) =>

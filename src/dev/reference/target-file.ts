@@ -6,9 +6,17 @@ import { type DocumentedField, listDocumentedFields } from './fields.ts';
 const INTRODUCTION = `# Target files
 
 This page is generated from the source. It lists the members of a target file, and the types of their arguments and
-results. [Testing your own store](../guides/own-store.md) has a complete example.
+results. [Writing a target file](../guides/own-store.md) has a complete example.
 
 A member with \`?\` is optional. A name with \`Ns\` holds nanoseconds, and a \`NodeId\` is a name such as \`n1\`.`;
+
+const BUILT_IN_CLIENT_RULES = `- The target inherits neither the weaknesses nor the faults of the built-in target. With \`postgres\`, Gong expects PostgreSQL's isolation guarantees, unless \`promises\` returns \`isolation\`.
+- The default probe of \`redis\` sends \`PING\` and \`CLUSTER INFO\`, that of \`etcd\` reads the role and the term, that of \`postgres\` tells standbys from primaries, and that of \`s3\` creates the bucket. To declare \`protocol\`, write your own \`probe\`. The same holds for \`hasLeader\`, except with \`etcd\`.
+- Only the default read mode of the built-in target is available, unless \`readModes\` lists others. \`functions\` can narrow the operations.
+- The client's settings, such as \`postgres.user\`, work with \`--set\`, and \`resolveSettings\` can return defaults for them.
+- In \`definiteErrors\`, an error of PostgreSQL begins with its SQLSTATE.
+
+The object has these members:`;
 
 const CUSTOM_NEMESIS = 'src/contracts/custom-nemesis.ts';
 
@@ -21,7 +29,8 @@ const SECTIONS: readonly (readonly [type: string, introduction: string, file?: s
   ],
   [
     'BuiltInClient',
-    'A `BuiltInClientTargetDefinition` has this object as `client`, in place of `connect`, to [use a built-in client](../guides/own-store.md#use-a-built-in-client). Of its other members, only `promises` is required.',
+    'A `BuiltInClientTargetDefinition` has this object as `client`, in place of `connect`, to [use a built-in client](../guides/own-store.md#use-a-built-in-client). Of its other members, only `promises` is required.\n\n' +
+      BUILT_IN_CLIENT_RULES,
   ],
   [
     'ConnectOptionsWithSettings',
@@ -36,7 +45,7 @@ const SECTIONS: readonly (readonly [type: string, introduction: string, file?: s
   ['ConsistencyPromise', '`promises` returns one of the two values of `consistency`.'],
   [
     'Weakness',
-    'Each entry of `weaknesses` is a [documented weakness](violations.md).',
+    'Each entry of `weaknesses` is a [documented weakness](excuses.md#documented-weaknesses).',
     'src/contracts/anomaly.ts',
   ],
   ['ClockOffsetPromise', '`clockOffset` limits the [clock faults](clock-faults.md#declarations).'],
@@ -89,7 +98,7 @@ const SECTIONS: readonly (readonly [type: string, introduction: string, file?: s
   ['SnapshotTraits', '`snapshots` has these members.'],
   [
     'TargetAdmin',
-    "`admin` is an `AdminDefinition`, which has these functions; [Change the members](../guides/own-store.md#change-the-members) has an example. Their argument `nodes` has the addresses and data directories of all nodes. An `AdminOutcome` is `{ type: 'done' }`, `{ type: 'refused', error }` or `{ type: 'unknown', error }`.",
+    "`admin` is an `AdminDefinition`, which has these functions; [Membership changes](faults.md#membership-changes) has an example. Their argument `nodes` has the addresses and data directories of all nodes. An `AdminOutcome` is `{ type: 'done' }`, `{ type: 'refused', error }` or `{ type: 'unknown', error }`.",
   ],
   [
     'MembersDefinition',
@@ -97,7 +106,7 @@ const SECTIONS: readonly (readonly [type: string, introduction: string, file?: s
   ],
   [
     'FootprintDefinition',
-    '`footprint` has these functions; see [The data of a running cluster](../guides/existing-data.md).',
+    '`footprint` has these functions; see [The data of a running cluster](existing-data.md).',
     'src/contracts/footprint.ts',
   ],
   [

@@ -3,6 +3,8 @@ import path from 'node:path';
 
 const REPO_ROOT = path.resolve(import.meta.dirname, '../../..');
 
+export const TUTORIAL_PAGE = 'docs/guides/getting-started.md';
+
 /** A fenced code block of a manual page. */
 export interface CodeBlock {
   /** The path of the page from the repository root. */

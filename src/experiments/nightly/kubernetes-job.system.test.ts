@@ -16,7 +16,7 @@ const BENCH_MANIFEST = readJob('kubernetes-bench-job.yaml');
 
 /** In each file, the Job follows its volume claim. */
 function readJob(name: string): string {
-  return readFileSync(path.join(ROOT, 'docs/guides', name), 'utf8').split('\n---\n')[1] ?? '';
+  return readFileSync(path.join(ROOT, 'docs/examples', name), 'utf8').split('\n---\n')[1] ?? '';
 }
 
 /** Returns the schema violations and unknown fields that Kubernetes would reject. */

@@ -2,17 +2,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeId } from '../../raft/core/types.ts';
-import type { Defect } from '../../raft/defects/defect.ts';
-import { DEFECTS } from '../../raft/defects/index.ts';
 import { TraceWriter } from '../trace/trace.ts';
-import { replaceMarkedSection, formatMarkdownTable } from '../../dev/testing/markdown.ts';
+import { replaceMarkedSection } from '../../dev/testing/markdown.ts';
 import { makeDefectOptions } from './planted.ts';
 import { runScenario, type ScenarioResult } from './run-scenario.ts';
 import { scenarioNodeNames, type Scenario } from './scenario.ts';
 import { readScenarioFile } from './scenario-file.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
-const BUGS = join(ROOT, 'docs/raft/planted-bugs.md');
 const TRACES = join(ROOT, 'docs/raft/simulator.md');
 const FORGET_VOTE = readScenarioFile(join(ROOT, 'src/sim/search/testdata/forget-vote.json'));
 /** The simulated time, in seconds, at which the documented trace excerpt starts. */
@@ -37,16 +34,6 @@ async function traced(
   return { lines, run };
 }
 
-test('the table in docs/raft/planted-bugs.md matches the code (vitest -u updates it)', async () => {
-  const bySymptom = Map.groupBy(DEFECTS.values(), ({ clientSees }) => clientSees);
-  const bugs = formatMarkdownTable([
-    ['planted bugs', 'what clients see'],
-    ...Array.from(bySymptom, ([symptom, group]) => [group.map(formatName).join(', '), symptom]),
-  ]);
-  const page = replaceMarkedSection(readFileSync(BUGS, 'utf8'), 'planted-bugs', bugs);
-  await expect(page).toMatchFileSnapshot(BUGS);
-});
-
 test('the trace in docs/raft/simulator.md matches its scenario (vitest -u updates it)', async () => {
   const { lines, run } = await traced(FORGET_VOTE, 'forget-vote');
   // If a simulator change makes this run pass, shrink a new failing scenario.
@@ -57,11 +44,6 @@ test('the trace in docs/raft/simulator.md matches its scenario (vitest -u update
   const page = replaceMarkedSection(readFileSync(TRACES, 'utf8'), 'trace', trace);
   await expect(page).toMatchFileSnapshot(TRACES);
 });
-
-/** The dagger marks a bug for which `gong run` knows the flags that expose it. */
-function formatName({ name, seenWith }: Defect): string {
-  return `\`${name}\`${seenWith === undefined ? '' : '†'}`;
-}
 
 test('the correct node passes the scenario that exposes forget-vote', async () => {
   expect((await runScenario(FORGET_VOTE)).violation).toBeUndefined();

@@ -83,7 +83,7 @@ export class UrlParameters {
       this.#url,
       `has a parameter that Gong does not support: ${[...new Set(names)].join(', ')}`,
       'without it, Gong might connect in another way than your application does',
-      'remove the parameter; docs/guides/provider-urls.md lists the supported ones',
+      'remove the parameter; docs/reference/urls.md lists the supported ones',
     );
   }
 

@@ -17,9 +17,9 @@ const IMPORT_TIMEOUT_MS = 10_000;
 
 /** The name of the export of each kind of user's file, and the guide that describes it. */
 const GUIDES = {
-  target: 'own-store',
-  workload: 'custom-workloads',
-  nemesis: 'custom-workloads',
+  target: 'docs/guides/own-store.md',
+  workload: 'docs/guides/custom-workloads.md',
+  nemesis: 'docs/guides/custom-workloads.md',
 } as const;
 type ExportName = keyof typeof GUIDES;
 
@@ -153,6 +153,6 @@ function noExportError(specifier: string, wanted: ExportName, names: readonly st
       exportNames.length === 0
         ? 'the file has no exports'
         : `the file exports ${exportNames.join(', ')}`,
-    fix: `add the export: export const ${wanted} = { … }; see docs/guides/${GUIDES[wanted]}.md`,
+    fix: `add the export: export const ${wanted} = { … }; see ${GUIDES[wanted]}`,
   });
 }

@@ -82,7 +82,7 @@ export class BucketProber {
     if (response.type === 'ok') return undefined;
     const isDenied = response.status === 401 || response.status === 403;
     const advice = isDenied
-      ? '; docs/systems/s3.md names the login that the store must accept'
+      ? '; docs/guides/object-stores.md names the login that the store must accept'
       : '';
     return { ...response, error: `cannot prepare the bucket: ${response.error}${advice}` };
   }

@@ -92,7 +92,7 @@ async function runJob(
   { file, name, claim }: DocumentedJob,
   changes: readonly (readonly [RegExp, string])[],
 ): Promise<string> {
-  let text = readFileSync(path.join(ROOT, 'docs/guides', file), 'utf8');
+  let text = readFileSync(path.join(ROOT, 'docs/examples', file), 'utf8');
   for (const [pattern, replacement] of changes) {
     must(pattern.test(text), `${file} does not match ${pattern}`);
     text = text.replace(pattern, replacement);

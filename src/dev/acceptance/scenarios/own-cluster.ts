@@ -1,6 +1,4 @@
-import { writeFile } from 'node:fs/promises';
-import path from 'node:path';
-import { readCodeBlocks, readNamedCodeBlock } from '../../testing/manual.ts';
+import { readCodeBlocks } from '../../testing/manual.ts';
 import { createTempDirectory, runShellScript } from '../gong.ts';
 import { requireEchoedExit } from '../inconclusive.ts';
 import { must, type Scenario } from '../scenario.ts';
@@ -12,11 +10,11 @@ export const ownCluster: Scenario = {
   needs: ['python'],
   async run({ isShort, id, log }) {
     await using directory = await createTempDirectory();
-    await writeFile(path.join(directory.path, 'store.py'), readNamedCodeBlock('store.py'));
     const block = readCodeBlocks('docs/guides/own-cluster.md').find((one) => one.language === 'sh');
-    const [init, hunt] = block?.text.replaceAll('\\\n', '').split('\n') ?? [];
+    const [copy, init, hunt] = block?.text.replaceAll('\\\n', '').split('\n') ?? [];
     const { stdout, seconds } = await runShellScript(
       `set -e; ln -s '${await installTarball(id)}' node_modules; echo {} >package.json
+      ${copy}
       ${init} ${isShort ? '--no-check' : ''}
       npx gong nightly --dry-run
       ${hunt} ${isShort ? '--no-shrink' : ''} || echo "exit $?"`,

@@ -169,9 +169,15 @@ export const ownQueriesGuide: Scenario = {
     const { call, write } = await createProject(stack, context);
     const blocks = readCodeBlocks('docs/guides/own-queries.md');
     for (const { file, text } of blocks) if (file !== undefined) await write(file, text);
-    const [measure = '', compare = '', limit = ''] = blocks
+    // The scenario needs the program that the first command of the guide downloads.
+    const [, measure = '', compare = '', limit = ''] = blocks
       .filter(({ language }) => language === 'sh')
-      .map(({ text }) => text.replaceAll(/^npx gong |\\\n/g, '').trim());
+      .flatMap(({ text }) =>
+        text
+          .replaceAll(/^npx gong |\\\n/gm, '')
+          .trim()
+          .split('\n'),
+      );
     await call<BenchJson>(measure, 0);
     const { primary, sentence } = await call<ComparisonDocument>(compare, 0);
     context.note(sentence);

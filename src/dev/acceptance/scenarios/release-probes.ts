@@ -20,11 +20,13 @@ import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 /** Matches the members of a history's own values, which a result repeats. */
 const HISTORY_VALUE_PATH_PATTERN = /\.(?:input|output|states?|used)[.[]/;
 
+const ANNOUNCING_PAGES = ['CHANGELOG.md', 'docs/reference/changed-verdicts.md'];
+
 export const releaseProbes: Scenario = {
   name: 'release-probes',
   promise:
     'generated histories, custom models and library calls give the same results as in the ' +
-    'releases, apart from the corrections that the changelog lists',
+    'releases, apart from the corrections that the manual lists',
   async run(context) {
     const kits = listKitDirectories().filter((kit) =>
       existsSync(path.join(kit, OBSERVATIONS_FILE)),
@@ -32,10 +34,10 @@ export const releaseProbes: Scenario = {
     must(kits.length > 0, `no kit has a ${OBSERVATIONS_FILE}`);
     const unannounced = listUnannounced(
       CORRECTIONS,
-      readFileSync(path.join(ROOT, 'CHANGELOG.md'), 'utf8'),
+      ANNOUNCING_PAGES.map((page) => readFileSync(path.join(ROOT, page), 'utf8')).join('\n'),
     );
     const problems = [
-      ...unannounced.map((words) => `CHANGELOG.md lacks the words "${words}"`),
+      ...unannounced.map((words) => `${ANNOUNCING_PAGES.join(' and ')} lack the words "${words}"`),
       ...(await compareWithRecordings(kits, context)),
       ...(context.isShort ? [] : await compareWithCheckouts(kits, context)),
     ];

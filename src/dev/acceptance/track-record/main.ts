@@ -12,7 +12,7 @@ import { buildRows, fillInRowsFromPage, replaceTable } from './table.ts';
 import { runTrials } from './trials.ts';
 import { errorMessage } from '../../../lib/text.ts';
 
-const SYSTEMS_DOC_PATH = path.join(ROOT, 'docs/systems/index.md');
+const PAGE_PATH = path.join(import.meta.dirname, 'README.md');
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
@@ -39,10 +39,10 @@ async function main(args: readonly string[]): Promise<number> {
   const shown = rows.map((row) => row.map((cell) => cell.replaceAll('`', '')));
   process.stdout.write(`\n${formatTable(shown).join('\n')}\n`);
   if (!isShort) {
-    const before = await readFile(SYSTEMS_DOC_PATH, 'utf8');
+    const before = await readFile(PAGE_PATH, 'utf8');
     const page = replaceTable(before, fillInRowsFromPage(before, TRACK_RECORD_CASES, rows));
-    await writeFile(SYSTEMS_DOC_PATH, (await format(SYSTEMS_DOC_PATH, page)).code);
-    log(`the table in ${path.relative(ROOT, SYSTEMS_DOC_PATH)} is updated`);
+    await writeFile(PAGE_PATH, (await format(PAGE_PATH, page)).code);
+    log(`the table in ${path.relative(ROOT, PAGE_PATH)} is updated`);
   }
   return trials.every(({ mismatch }) => mismatch === undefined) ? 0 : 1;
 }

@@ -1,10 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { ROOT } from '../gong.ts';
 import { TRACK_RECORD_CASES } from './cases.ts';
 import { buildRows, fillInRowsFromPage, replaceTable } from './table.ts';
 
-const page = readFileSync(`${ROOT}/docs/systems/index.md`, 'utf8');
+const page = readFileSync(`${import.meta.dirname}/README.md`, 'utf8');
 
 test('a track-record row marks an unexpected result and excludes the operations of that run', () => {
   const of = { name: 'store', target: 'store', promise: 'linearizable', flags: '' };
@@ -32,7 +31,7 @@ test('updating some cases of the track record preserves the rows of the other ca
   expect(rows.map(String)).toEqual(['name', 'a,old', 'b,new']);
 });
 
-test('the manual lists the guarantee and the faults of every track-record case', () => {
+test('the page lists the guarantee and the faults of every track-record case', () => {
   const listed = fillInRowsFromPage(page, TRACK_RECORD_CASES, []);
   const [, ...expected] = buildRows(TRACK_RECORD_CASES, []);
   expect(listed.map((row) => row.slice(0, 3))).toEqual(expected.map((row) => row.slice(0, 3)));

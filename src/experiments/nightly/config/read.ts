@@ -144,7 +144,7 @@ async function loadConfigFile(
       code: 'GONG-E380',
       what: `cannot load ${file}`,
       why: cause instanceof Error ? (cause.message.split('\n')[0] ?? '') : String(cause),
-      fix: 'correct the file; docs/guides/nightly.md starts with a working example',
+      fix: 'correct the file; docs/guides/nightly.md has a working example',
       cause,
     });
   }

@@ -3,7 +3,7 @@ import type { ObservationsByProbe } from './probe.ts';
 
 /** A deliberate difference between a release and the present code. */
 export interface Correction {
-  /** Words of the entry in CHANGELOG.md that announces the difference. */
+  /** Words of the entry in the changelog or in `docs/reference/changed-verdicts.md` that announces the difference. */
   readonly changelog: string;
   /** The kits of the releases that behave differently. */
   readonly kits: readonly string[];

@@ -23,12 +23,6 @@ export interface PublishedBug {
   readonly whyNoHunt?: string;
 }
 
-export interface UnreproducedBug {
-  readonly reports: readonly BugReport[];
-  readonly symptom: string;
-  readonly reason: string;
-}
-
 const etcd = (number: number): BugReport => ({
   name: `etcd#${number}`,
   url: `https://github.com/etcd-io/etcd/issues/${number}`,
@@ -156,52 +150,5 @@ export const PUBLISHED_BUGS: readonly PublishedBug[] = [
     isolation: 'snapshot-isolation',
     evidence: [/^lost-update violates/m],
     whyNoHunt: 'Not run: a default hunt has one server',
-  },
-];
-
-// No run has shown the stale reads of etcd#20418 either, although 3.4.23 and 3.5.16 have that bug.
-// This command provokes their precondition, a repeated request for the read index:
-// gong run --target etcd --cluster docker --set etcd.containerVersion=3.4 --nemesis pause --nodes 3 --duration 90s
-//   --nemesis-interval 4s --operation-timeout 10s --read-from follower --set workload.readShare=0.8
-export const UNREPRODUCED_BUGS: readonly UnreproducedBug[] = [
-  {
-    reports: [etcd(13_766), etcd(14_685)],
-    symptom: 'Inconsistent revisions after a crash',
-    reason: 'Neither Debian nor conda-forge has the affected releases of 3.5.',
-  },
-  {
-    reports: [etcd(17_780), etcd(19_179)],
-    symptom: 'A crash in a compaction loses a deletion',
-    reason: "etcd's tests use a failpoint. Gong's crashes have not hit that moment.",
-  },
-  {
-    reports: [etcd(17_529), etcd(20_221)],
-    symptom: 'A watch loses events',
-    reason: 'No client of Gong stops reading its watch, or watches a future revision.',
-  },
-  {
-    reports: [etcd(18_667)],
-    symptom: 'A transaction reads a compacted revision',
-    reason: 'No workload reads old revisions in a transaction.',
-  },
-  {
-    reports: [etcd(14_571)],
-    symptom: 'Members diverge with authentication',
-    reason: 'Gong starts etcd without authentication.',
-  },
-  {
-    reports: [nats(7549), nats(7556)],
-    symptom: 'A flipped bit loses messages',
-    reason: 'Neither Debian nor conda-forge has 2.12, and `damage` lost nothing in 2.15.1.',
-  },
-  {
-    reports: [nats(7545)],
-    symptom: 'A membership change loses messages',
-    reason: 'Gong has no `membership` fault for NATS.',
-  },
-  {
-    reports: [jepsen('MongoDB 4.2.6')],
-    symptom: 'Transactions break snapshot isolation',
-    reason: 'Gong has no target for MongoDB.',
   },
 ];

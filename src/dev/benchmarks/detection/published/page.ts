@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { ROOT } from '../../../acceptance/gong.ts';
 import { formatMarkdownTable } from '../../../testing/markdown.ts';
-import { type BugReport, PUBLISHED_BUGS, type PublishedBug, UNREPRODUCED_BUGS } from './bugs.ts';
+import { type BugReport, PUBLISHED_BUGS, type PublishedBug } from './bugs.ts';
 
 export const PAGE_PATH: string = path.join(ROOT, 'docs/systems/published-bugs.md');
 export const COMMAND_RUNS = 5;
@@ -38,11 +38,6 @@ export function formatPage(measurements: Measurements): string {
       passesFixed === null ? '' : `${bug.fixed?.split('@')[1]} ${passesFixed ? 'passes' : 'fails'}`,
     ];
   });
-  const missed = UNREPRODUCED_BUGS.map(({ reports, symptom, reason }) => [
-    reports.map(formatLink).join(', '),
-    symptom,
-    reason,
-  ]);
   const blocks = [
     '# Published bugs',
     '`npm run bench:detection -- published` measures and writes this page. The times are medians of the whole command on two shared\n' +
@@ -56,8 +51,7 @@ export function formatPage(measurements: Measurements): string {
     '## Commands',
     '[Download](download.md) the release first. For MySQL, start [your own server](sql-servers.md).',
     ['```sh', ...PUBLISHED_BUGS.flatMap(formatCommands), '```'].join('\n'),
-    '## Bugs that Gong does not reproduce',
-    formatMarkdownTable([['Report', 'Bug', 'Reason'], ...missed]),
+    'In a clone, `src/dev/benchmarks/detection/published/README.md` lists the published bugs that Gong does not reproduce.',
   ];
   return `${blocks.join('\n\n')}\n`;
 }
