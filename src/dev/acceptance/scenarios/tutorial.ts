@@ -44,7 +44,7 @@ export const tutorial: Scenario = {
     }
 
     const plan = await perform('npx gong nightly --dry-run', 0);
-    must(/^tickets hunt\b/m.test(plan), `the suite has no hunt:\n${plan}`);
+    must(/^also runs: tickets hunt$/m.test(plan), `the suite has no hunt:\n${plan}`);
     // This is the job of a pull request.
     if (!isShort) await perform('npm ci && npx gong nightly --budget 3m', 0);
   },
