@@ -169,7 +169,7 @@ export const ownQueriesGuide: Scenario = {
     const { call, write } = await createProject(stack, context);
     const blocks = readCodeBlocks('docs/guides/own-queries.md');
     for (const { file, text } of blocks) if (file !== undefined) await write(file, text);
-    // The scenario needs the program that the first command of the guide downloads.
+    // The first command downloads PostgreSQL, which `needs` has already required.
     const [, measure = '', compare = '', limit = ''] = blocks
       .filter(({ language }) => language === 'sh')
       .flatMap(({ text }) =>

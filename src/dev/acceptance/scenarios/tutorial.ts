@@ -11,7 +11,7 @@ export const tutorial: Scenario = {
   promise:
     'the tutorial works as printed: the installed tarball finds the race of the service, passes ' +
     'the fixed service, and sets up its nightly run',
-  async run({ id, isShort, log }) {
+  async run({ id, log }) {
     await using directory = await createTempDirectory();
     const home = directory.path;
     const tarball = await packTarball(id);
@@ -45,8 +45,6 @@ export const tutorial: Scenario = {
 
     const plan = await perform('npx gong nightly --dry-run', 0);
     must(/^also runs: tickets hunt$/m.test(plan), `the suite has no hunt:\n${plan}`);
-    // This is the job of a pull request.
-    if (!isShort) await perform('npm ci && npx gong nightly --budget 3m', 0);
   },
 };
 
