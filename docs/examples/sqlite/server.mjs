@@ -30,12 +30,16 @@ function perform({ f, key, value }) {
   return { applied: run('UPDATE kv SET v = ?3 WHERE k = ?1 AND v = ?2', from, to) };
 }
 
-createServer(async (request, response) => {
-  if (request.method === 'GET') return response.end();
+async function answer(request) {
   try {
-    response.end(JSON.stringify({ type: 'ok', ...perform(await json(request)) }));
+    return { type: 'ok', ...perform(await json(request)) };
   } catch (error) {
     // After an I/O error, the commit may still be in the files.
-    response.end(JSON.stringify({ type: isBusy(error) ? 'fail' : 'info', error: error.message }));
+    return { type: isBusy(error) ? 'fail' : 'info', error: error.message };
   }
+}
+
+createServer((request, response) => {
+  if (request.method === 'GET') response.end();
+  else void answer(request).then((result) => response.end(JSON.stringify(result)));
 }).listen(Number(port), '127.0.0.1');

@@ -24,9 +24,12 @@ async function buy(show, count) {
 }
 
 // GET /shows/ID returns the number of tickets left, and POST /shows/ID?count=2 buys two.
-createServer(async ({ method, url }, response) => {
+async function serve({ method, url }, response) {
   const [, show, count] = /^\/shows\/([\w-]+)(?:\?count=(\d+))?$/.exec(url) ?? [];
   if (show === undefined) response.writeHead(404).end();
   else if (method === 'GET') response.end(String(ticketsLeft(show)));
   else response.writeHead(await buy(show, Number(count ?? 1))).end();
-}).listen(Number(PORT), '127.0.0.1');
+}
+
+const server = createServer((request, response) => void serve(request, response));
+server.listen(Number(PORT), '127.0.0.1');

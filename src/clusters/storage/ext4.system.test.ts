@@ -108,6 +108,7 @@ test.runIf(canRun)(
         for (const name of readdirSync(root)) rmSync(path.join(root, name), { recursive: true });
         await perform(['reset'], ...operations);
         const before = await describeFiles();
+        await watcher.request({ nodes: [node], command: { type: 'begin' } });
         await watcher.request({
           nodes: [node],
           command: { type: 'lose-power', tearSeed: undefined },

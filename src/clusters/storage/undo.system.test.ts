@@ -22,6 +22,7 @@ const read = ({ root }: WatchedProgram, name: string) => readFileSync(path.join(
 
 /** The program keeps running, which is faster than a restart. */
 async function discardUnsynced({ watcher, node }: WatchedProgram): Promise<void> {
+  await watcher.request({ nodes: [node], command: { type: 'begin' } });
   await watcher.request({ nodes: [node], command: { type: 'lose-power', tearSeed: undefined } });
 }
 
