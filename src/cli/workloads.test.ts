@@ -5,6 +5,7 @@ import { MODELS } from '../../checker/index.ts';
 import { maelstromWorkloads, namedWorkloads, workloads } from '../../workloads/index.ts';
 import { makeEtcdTarget } from '../targets/etcd/index.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
+import { makeS3Target } from '../targets/s3/index.ts';
 import { targetsForWorkload } from '../targets/index.ts';
 import { describeForClients } from '../targets/renamed-functions.ts';
 import {
@@ -34,10 +35,9 @@ test('gong workloads lists each workload with its targets and description', () =
   for (const workload of all) {
     const ofMaelstrom = maelstromWorkloads.has(workload.name) ? ['--bin'] : [];
     const targets = [...ofMaelstrom, ...targetsForWorkload(workload)];
-    // A built-in target with `delete` also has `put` or `create`.
-    expect(targets.length === 0).toBe(workload.name === 'write-delete');
+    expect(targets).not.toEqual([]);
     const row = rows.find(([first]) => first === workload.name);
-    expect(row).toEqual([workload.name, targets.join(', ') || 'none built in', workload.about]);
+    expect(row).toEqual([workload.name, targets.join(', '), workload.about]);
   }
 });
 
@@ -78,16 +78,16 @@ test('gong workloads --json prints the same workloads as the table', () => {
   });
 });
 
-test('every workload is supported by its model and by the reference node, or by etcd if it uses watches', () => {
+test('every workload is supported by its model and by the reference node, by etcd if it uses watches, or by S3 if it lists', () => {
   for (const { model, functions, mutations, inSessions = false } of workloads.values()) {
-    const target = functions.includes('watch') ? makeEtcdTarget() : makeRaftTarget();
+    const makeStore = functions.includes('list') ? makeS3Target : makeRaftTarget;
+    const target = functions.includes('watch') ? makeEtcdTarget() : makeStore();
     const { models = [] } = target.promises({ readMode: 'linearizable', settings: {} });
     expect(target.functions).toEqual(expect.arrayContaining([...functions]));
     expect(models).toContain(model);
     const isOfIsolation = ['list-append', 'rw-transactions'].includes(model);
-    expect(isOfIsolation ? ['txn'] : MODELS.get(model)?.functions).toEqual(
-      expect.arrayContaining([...functions]),
-    );
+    const checked = model === 'listing' ? ['upload', 'list'] : MODELS.get(model)?.functions;
+    expect(isOfIsolation ? ['txn'] : checked).toEqual(expect.arrayContaining([...functions]));
     expect(functions).toEqual(expect.arrayContaining([...mutations]));
     expect(inSessions && target.hasSessions !== true).toBe(false);
   }

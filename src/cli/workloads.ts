@@ -68,7 +68,7 @@ export function describeWorkloads(all: readonly Workload[]): string {
 
 function listTargets(workload: Workload): string {
   const ofMaelstrom = maelstromWorkloads.has(workload.name) ? ['--bin'] : [];
-  return [...ofMaelstrom, ...targetsForWorkload(workload)].join(', ') || 'none built in';
+  return [...ofMaelstrom, ...targetsForWorkload(workload)].join(', ');
 }
 
 export function describeWorkloadDetails(workload: Workload): string {

@@ -87,7 +87,7 @@ test.each<[string, ExitCode, number, string, Judgement]>([
   ['racy-updates', EXIT.pass, 0, '', 'no-chance'],
   ['erases-everything', EXIT.pass, 0, '', 'no-chance'],
   ['erases-everything', EXIT.pass, 0, 'this run tested no durability', 'right'],
-  ['create-overwrites', EXIT.pass, 0, '', 'blind-spot'],
+  ['create-overwrites', EXIT.pass, 0, '', 'no-chance'],
 ])(
   'the oracle judges %s with exit %i, %i differences and "%s" as %s',
   (bug, exit, differences, text, expected) => {
@@ -96,3 +96,9 @@ test.each<[string, ExitCode, number, string, Judgement]>([
     expect(judge(setup, observation)).toBe(expected);
   },
 );
+
+test('the oracle accepts a pass in a listed blind spot', () => {
+  const observation = { exit: EXIT.pass, differences: 0, differencesBeforeCrash: 0, text: '' };
+  const setup = { ...findSetup('run/linearizable/lin-kv/create-overwrites'), options: {} };
+  expect(judge(setup, observation)).toBe('blind-spot');
+});

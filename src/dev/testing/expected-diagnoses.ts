@@ -60,8 +60,8 @@ export const REAL_SYSTEM_DIAGNOSES: Readonly<Record<string, readonly string[]>> 
   redlock: ['two-lock-holders'],
   // The run allows the lost updates of Galera, and therefore has no violation.
   mariadb: [],
-  // A historical read is equally old on every node.
-  cockroachdb: ['follower-read', 'leader-read'],
+  // A historical read is equally old on every node. Racing inserts both succeed.
+  cockroachdb: ['follower-read', 'leader-read', 'condition-ignored'],
 };
 
 /**

@@ -233,7 +233,9 @@ export const TRACK_RECORD_CASES: readonly TrackRecordCase[] = [
     name: 'CockroachDB, racing inserts',
     target: 'cockroachdb',
     promise: 'linearizable',
-    flags: '--workload register',
+    // Only the first operations of a key race.
+    flags: '--workload register --key-ops 20 --duration 1m',
+    rate: 100,
     finding: TWO_CREATES_FINDING,
   },
   {

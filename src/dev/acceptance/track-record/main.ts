@@ -1,4 +1,4 @@
-// Repeats the findings in real systems: npm run track-record -- [TARGET…] [--short]
+// Repeats the findings in real systems: npm run track-record -- [TARGET|CASE…] [--short]
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { format } from 'oxfmt';
@@ -20,12 +20,14 @@ async function main(args: readonly string[]): Promise<number> {
   const isShort = args.includes('--short');
   const names = args.filter((word) => word !== '--short');
   const targets = new Set(TRACK_RECORD_CASES.map(({ target }) => target));
-  if (names.some((name) => !targets.has(name))) {
-    log(`usage: npm run track-record -- [--short] [${[...targets].join('|')}]…`);
+  if (
+    names.some((one) => !targets.has(one) && TRACK_RECORD_CASES.every(({ name }) => name !== one))
+  ) {
+    log(`usage: npm run track-record -- [--short] [${[...targets].join('|')}|CASE]…`);
     return EXIT.usage;
   }
   const cases = TRACK_RECORD_CASES.filter(
-    ({ target }) => names.length === 0 || names.includes(target),
+    ({ name, target }) => names.length === 0 || names.includes(target) || names.includes(name),
   );
   const id = `track-record-${process.pid}`;
   using signals = installShutdownHandlers('stopping the current runs');
