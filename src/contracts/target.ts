@@ -543,7 +543,7 @@ export interface TargetTraits {
    * True if all nodes get the same `dataDir`, as processes that open one database file. The first node
    * starts alone. `power` and `disk` then have only their shapes for all nodes, and `wipe`, `damage` and `--cluster docker`
    * are refused, as is a full or read-only disk with `--cluster netns`. By default, Gong recognizes commands that all name
-   * the directory of n1, but refuses a fault only when it is due.
+   * the directory of n1, but refuses a fault only when it is due. As a server in `uses`, such a target can have only one node.
    */
   readonly sharesDataDir?: boolean;
   /** The settings that a hunt applies unless `--set` overrides them. Requires `resolveSettings`. */

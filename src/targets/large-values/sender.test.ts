@@ -229,3 +229,8 @@ test('a fill writes its size at any rate, beyond the usual number of large value
   const { sent, notes, verdict } = await run('rw-register', store);
   expect([sent, bytes, notes, verdict.valid]).toEqual([512, 40 * 1024 ** 2, [], true]);
 });
+
+test('a fill that the load does not complete has a note', async () => {
+  const { notes } = await run('rw-register', { operations: 300, settings: { fillMiB: 40 } });
+  expect(notes).toEqual([expect.stringContaining('before it had written all of workload.fillMiB')]);
+});

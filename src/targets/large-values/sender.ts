@@ -156,6 +156,8 @@ export class LargeValueSender {
       this.#ports.note(
         `note: no large value of ${this.#run.workload.name} was acknowledged${this.#failedProbe}`,
       );
+    else if (this.#fillBytes > 0 && this.#state !== 'stopped')
+      this.#ports.note('note: the load ended before it had written all of workload.fillMiB');
     this.#state = 'stopped';
     const list = Array.from(this.#sent, ([key, { short }]) => `${key}=${JSON.stringify(short)}`);
     list.splice(VALUES_MAX, Infinity, ...(list.length > VALUES_MAX ? ['…'] : []));

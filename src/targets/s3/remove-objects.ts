@@ -29,11 +29,19 @@ export async function removeObjects(
   // SAFETY: a faulty store may list objects outside the prefix.
   const selectOwn = (all: readonly ListedObject[]) =>
     all.filter(({ name }) => name.startsWith(prefix));
-  const current = await listAllPages(connection, OBJECTS, request);
-  if (current.type !== 'ok') throw new Error(`the listing failed: ${current.error}`);
-  const objects = selectOwn(current.objects);
+  const listOwn = async (): Promise<readonly ListedObject[]> => {
+    const current = await listAllPages(connection, OBJECTS, request);
+    if (current.type !== 'ok') throw new Error(`the listing failed: ${current.error}`);
+    return selectOwn(current.objects);
+  };
+  const objects = await listOwn();
   const { hasMarkers, error } = await deleteAll(connection, objects, timeoutNs);
   if (error !== undefined) throw new Error(`a deletion failed: ${error}`);
+  const left = objects.length === 0 ? [] : await listOwn();
+  if (left.length > 0)
+    throw new Error(
+      `the store acknowledged the deletions, but still lists ${plural(left.length, 'object')}`,
+    );
   const removed = `Gong removed ${plural(objects.length, 'object')}`;
   const listed = await listAllPages(connection, VERSIONS, request);
   if (listed.type !== 'ok') {

@@ -356,6 +356,13 @@ describe('the removal of keys', () => {
     expect([...store.objects.keys()]).toEqual(FOREIGN);
   });
 
+  test('reports objects that outlast their acknowledged deletion', async () => {
+    const ignored = { status: 200, body: '<DeleteResult></DeleteResult>' };
+    const intercept = refuse(({ method }) => method === 'POST', ignored);
+    const { remove } = await fillStore({ intercept });
+    await expect(remove()).rejects.toThrow(/still lists 3 objects/);
+  });
+
   test('reports old versions that it cannot list, also when it is repeated', async () => {
     const options = { keepsVersions: true, intercept: refuse(listsVersions, denied) };
     const { remove } = await fillStore(options);

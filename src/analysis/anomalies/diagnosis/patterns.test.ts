@@ -3,6 +3,7 @@ import type { Operation } from '../../../../checker/index.ts';
 import type { ClusterEvent } from '../../../results/cluster-log.ts';
 import { ClusterTimeline } from './cluster-timeline.ts';
 import { type ObservedViolation, PatternMatcher } from './patterns.ts';
+import { addTallies, tallyViolations } from './tally.ts';
 
 /** Builds the probes of a node, five per second, from the times at which its status changes. */
 function probes(
@@ -226,6 +227,25 @@ test('the usual cause of a write lost in a restart depends on the age of the wri
   expect(match(6.8)).toEqual({ name: 'lost-in-restart', facts: expect.any(Function) });
   expect(match(1)).toMatchObject({ typicalCause: expect.stringContaining('snapshot') });
   expect(match(1).facts().at(-1)).toContain('acknowledged 5.99 s before');
+});
+
+test('of the writes that restarts have lost, the example is one that only one restart can have lost', () => {
+  const nodes = ['n1', 'n2', 'n3'];
+  const restarts = [3, 5, 7].map((from, i) =>
+    fault('kill', nodes, from, from + 1, { voters: nodes, fault: i }),
+  );
+  const cluster = new ClusterTimeline([...STEADY.flat(), ...restarts]);
+  const matcher = new PatternMatcher(cluster, false, undefined);
+  const context = { matcher, key: 'k', describe: () => '', explain: () => '' };
+  const tallies = [1, 4.5, 6.5, 6.7].flatMap((writtenAt) => {
+    const missed = operation('write', 'n1', writtenAt);
+    const seenBy = operation('read', 'n1', writtenAt + 0.1);
+    const observer = operation('read', 'n1', 9.05);
+    return tallyViolations({ kind: 'lost-write', missed, seenBy, observer }, 1, context);
+  });
+  expect(addTallies([], tallies).map((one) => one.example())).toMatchObject([
+    { faults: [2], summary: expect.stringContaining('fault 3') },
+  ]);
 });
 
 test('the diagnosis of a single node blames no replicas', () => {

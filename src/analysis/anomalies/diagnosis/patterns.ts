@@ -188,7 +188,7 @@ export class PatternMatcher {
       seenBy !== undefined && seenBy.return < observer.invoke && this.#isFromLeader(seenBy)
         ? seenBy
         : missed;
-    const restart = this.#findRestartOfState(start, observer);
+    const [restart] = this.listRestartsOfState(start, observer);
     const failover = this.#findFailover(start, observer);
     if (!isLag && isAcknowledged && restart)
       return this.#explainRestart('missing-after-restart', missed, restart);
@@ -338,7 +338,7 @@ export class PatternMatcher {
     const end = isRecent && this.#hasWeakReads ? observer : (firstMiss ?? observer);
     const start =
       seenBy !== undefined && (!isRecent || this.#isFromLeader(seenBy)) ? seenBy : missed;
-    const restart = this.#findRestartOfState(start, end);
+    const [restart] = this.listRestartsOfState(start, end);
     if (restart !== undefined) return this.#explainRestart('lost-in-restart', missed, restart);
     const failover = this.#findFailover(start, end);
     return (
@@ -351,13 +351,13 @@ export class PatternMatcher {
     return this.cluster.probeOfServer(operation)?.leadership !== undefined;
   }
 
-  /** Finds a restart of most nodes, or of the node that leads afterwards, between two operations. */
-  #findRestartOfState(earlier: Operation, later: Operation): InjectedFault | undefined {
+  /** Lists the restarts of most nodes, or of the node that leads afterwards, between two operations. */
+  listRestartsOfState(earlier: Operation, later: Operation): readonly InjectedFault[] {
     const leader = this.cluster.leadershipOf(later)?.node;
     return this.cluster
       .faultsBetween(earlier.returnTime, later.returnTime)
       .filter(({ healedNs }) => healedNs <= later.returnTime)
-      .find((each) => this.cluster.didRestartMajority(each) || didRestart(each, leader));
+      .filter((each) => this.cluster.didRestartMajority(each) || didRestart(each, leader));
   }
 
   #findFailover(earlier: Operation, later: Operation): PatternMatch['facts'] | undefined {

@@ -110,7 +110,13 @@ function tallyViolation(
   };
   // The stalest read has the clearest probes. Later violations of other kinds may be consequences.
   const staleNs = missed && name.endsWith('-read') ? observer.invokeTime - missed.returnTime : -1;
-  const rank = isLost ? -(missed ?? observer).id : staleNs > 0 ? staleNs : -observer.id;
+  // A write that lived through several restarts does not show which of them lost it.
+  const restarts =
+    name === 'lost-in-restart' && missed
+      ? matcher.listRestartsOfState(missed, firstMiss ?? observer).length
+      : 0;
+  const lossRank = -(missed ?? observer).id - restarts * 2 ** 32;
+  const rank = isLost ? lossRank : staleNs > 0 ? staleNs : -observer.id;
   // A read of the value settles the matter, so it is the better example.
   if (ambiguous) return { name, title: ambiguous.title, count, rank: rank - 2 ** 32, example };
   const acknowledgedNs =
