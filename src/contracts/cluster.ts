@@ -489,7 +489,7 @@ export interface Cluster extends AsyncDisposable {
   readonly proxiedUrl?: (node: NodeId) => string;
   readonly processes?: ProcessControl;
   readonly links?: LinkControl;
-  /** Present with `proxiedUrl`. */
+  /** Present with `proxiedUrl`, or if the cluster itself can disconnect its clients. */
   readonly clients?: ClientControl;
   /** Present if Gong routes the messages of the nodes. */
   readonly messages?: MessageNetwork;

@@ -153,7 +153,8 @@ export function drawSetup(combination: Combination, seed: string): Setup {
     : ['endpoints', 'replicas'];
   const topology = random.pick<Topology>(['single', 'consensus', ...(startsNodes ? [] : running)]);
   const linkFault = random.fork('link-fault').pick(['partition', 'partition', 'noise']);
-  const others = topology === 'single' ? ['pause'] : ['pause', linkFault];
+  const nodeFault = random.fork('node-fault').pick(['pause', 'pause', 'disconnect']);
+  const others = topology === 'single' ? [nodeFault] : [nodeFault, linkFault];
   const nemesis = needsKills
     ? random.pick(['kill', 'kill', `kill,${random.pick(others)}`])
     : random.pick(['kill', ...others]);

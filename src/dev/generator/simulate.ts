@@ -115,7 +115,9 @@ export class SimulatedProject extends ScratchProject implements ExperimentContro
       name: 'memory',
       flag: 'the simulation',
       about: 'a store in memory',
-      capabilities: new Set(startsNodes ? ['processes', 'restarts', 'links', 'bandwidth'] : []),
+      capabilities: new Set(
+        startsNodes ? ['processes', 'restarts', 'links', 'bandwidth', 'clients'] : [],
+      ),
       startsNodes,
       runsLocalPrograms: false,
       nodeCount,

@@ -44,6 +44,7 @@ export async function startCluster(options: StartClusterOptions): Promise<Cluste
   const launched =
     faults.length === 0 ? started : withInstanceRestarts(started, { ...parts, print });
   const proxiesClients =
+    launched.clients === undefined &&
     clusterKind.serviceRoles?.includes(CLIENTS_ROLE) !== true &&
     plan.faults.planned.some((one) => disturbsClients(nemeses, one));
   const linked = await withRoleLinks(launched, assignRoles(target.roles, launched), proxiesClients);

@@ -169,6 +169,7 @@ const MISSING_EVIDENCE_CASES: Readonly<Record<string, readonly [string, Nemesis]
   'responses-lost': ['reset:response', inert('reset')],
   'connections-broken': ['reset:mixed', inert('reset')],
   'connections-disturbed': ['noise:all', inert('noise')],
+  'requests-abandoned': ['disconnect:all', inert('disconnect')],
   'directed-links-cut': ['partition:link', inert('partition')],
   'links-flapped': ['flap:one', inert('flap')],
   'hook-output': ['exec:./cut.sh', byScript],

@@ -19,6 +19,7 @@ import { type Link, nodeId, type NodeId } from '../../contracts/names.ts';
 import type { NodeStatus, Target, TargetAdmin } from '../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { FakeData, isReadOnly, type Session } from './fake-data.ts';
+import { FakeDisconnects } from './fake-disconnects.ts';
 import { FakeClockAndResourceFaults } from './fake-machine.ts';
 
 /** How long a membership change takes: it needs two log entries. */
@@ -47,6 +48,7 @@ export class FakeStore {
   /** All link faults, including healed ones. A cut has an infinite delay. */
   readonly #linkFaults: LinkFaultInterval[] = [];
   readonly #resets: Link[] = [];
+  readonly #disconnects = new FakeDisconnects();
   readonly #claims = new Map<NodeId, { role: 'leader' | 'follower'; term: number }>();
   readonly #listeners: ((exit: UnexpectedExit) => void)[] = [];
   #nextPid = 100;
@@ -294,6 +296,7 @@ export class FakeStore {
       url: (node) => `fake://${node}`,
       processes: this.processes,
       links: this.links,
+      clients: this.#disconnects,
       hooks: this.hooks,
       disks: this.disks,
       damage: this.damage,
@@ -339,7 +342,11 @@ export class FakeStore {
     const session: Session = { model, position: Infinity };
     return {
       invoke: (invocation, deadlineNs) =>
-        this.#serveOperation(node, session, invocation, deadlineNs),
+        this.#disconnects.send(
+          node,
+          () => this.#serveOperation(node, session, invocation, deadlineNs),
+          () => this.#clock.sleep(this.latencyNs),
+        ),
       [Symbol.asyncDispose]: async () => void this.openClients--,
     };
   }
