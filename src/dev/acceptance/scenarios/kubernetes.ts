@@ -42,7 +42,7 @@ export const kubernetes: Scenario = {
     }
     // Every default hunt has a trial whose clients reach the API servers through a proxy.
     const proxied =
-      'run --target kubernetes --nemesis disconnect --nemesis-interval 3s --duration 5s';
+      'run --target kubernetes --nemesis disconnect --nemesis-interval 3s --duration 8s --seed 1';
     await run([...proxied.split(' '), '--rate', '100/s'], results.path, id, 0);
   },
 };

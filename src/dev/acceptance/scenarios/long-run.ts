@@ -21,6 +21,8 @@ export const longRun: Scenario = {
     await using store = await startStore(id);
     const args = `run --target ${STORE_TARGET_FILE} --endpoints ${store.url} --concurrency 64 --json`;
     const more = ['--duration', isShort ? '5s' : '10m', '--results-dir', results.path];
+    // The probes of absent keys reach the server, but not the history.
+    more.push('--no-absent-keys');
     const run = startProcess([GONG_PROGRAM, ...args.split(' '), ...more], { id, exit: 0 });
     const peakBytes = await pollPeakMemory(run);
     const ended = await run.ended;
