@@ -35,7 +35,7 @@ test.runIf(hasEngine)(
         const all = await Promise.all(nodes.map((node) => target.probe(cluster.url(node), SECOND)));
         return defined(
           nodes[all.findIndex((one) => 'role' in one && one.role === 'leader')],
-          'a node is the leader',
+          `none of ${nodes.join(', ')} is the leader: ${JSON.stringify(all)}`,
         );
       }, WAIT_OPTIONS);
     };
