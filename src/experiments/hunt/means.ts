@@ -3,6 +3,7 @@ import { leaseTtlNs } from '../../../workloads/lease.ts';
 import { wasFaultInjected } from '../../analysis/anomalies/excuses.ts';
 import { needsOf } from '../../analysis/checks/table.ts';
 import { nameNodes } from '../../clusters/launch-request.ts';
+import { hasCommonData } from '../../contracts/servers.ts';
 import { listReplaceableNodes } from '../../harness/faults/goal.ts';
 import { assignRoles, listBackendRoles, selectServingNodes } from '../../lib/roles.ts';
 import { hasFixedPrimary } from '../../plan/faults/audit-plan.ts';
@@ -48,6 +49,7 @@ export function describeMeans(
     (ofStore.some((one) => one.isFrontend) ||
       selectServingNodes(replaceableNodes, roles).length === 0);
   const mayFailOver = replaceableNodes.length > 0 && target.electionTimeoutNsMax !== undefined;
+  const sharesData = target.sharesDataDir === true && voters.length > 1 && hasCommonData(target);
   // An excuse for `kill:one` does not cover `kill:role=NAME`.
   const excusesOne = options.space.workloads
     .flat()
@@ -62,7 +64,7 @@ export function describeMeans(
     startsNodes: clusterKind.startsNodes,
     roles: excusesOne ? [] : ofStore,
     isTiered,
-    failsOver: isTiered && !mayFailOver ? false : failsOver,
+    failsOver: (isTiered && !mayFailOver) || sharesData ? false : failsOver,
     hasLeader: target.hasLeader === true,
     hasFixedPrimary: hasFixedPrimary(target),
     mayOverlap: !mustNotOverlap(cluster, options),

@@ -5,6 +5,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { STARTABLE_CLUSTERS } from '../../plan/cluster-kinds/index.ts';
 import { adaptKindToTarget } from '../../plan/cluster-kinds/local.ts';
 import { listDrawableFaults, listSurvivedFaults } from '../../plan/faults/drawable-faults.ts';
+import { findSharedDataProblem } from '../../plan/faults/shared-data.ts';
 import type { UntestedFault } from './result.ts';
 import type { ClusterChoice, SearchSpace } from './space.ts';
 
@@ -67,6 +68,7 @@ function listEnablingSteps(
     return isSurvived && capabilities.has(requires) ? ['name in --nemesis'] : undefined;
   if (!clusterKind.startsNodes)
     return isSurvived ? ['omit --endpoints, or add --ssh, --pods or --containers'] : undefined;
+  if (findSharedDataProblem(base.system, kind) !== undefined) return undefined;
   const byDeclaration = isUserTarget ? 'list in survives or in --nemesis' : 'name in --nemesis';
   const selection = named !== undefined ? ['name in --nemesis'] : isSurvived ? [] : [byDeclaration];
   if (capabilities.has(requires)) {

@@ -38,7 +38,11 @@ export const sqlite: Scenario = {
     }
     for (const nodes of isShort ? [] : [1, 3]) {
       const args = `hunt --target ./target.ts --nodes ${nodes} --budget 5m`.split(' ');
-      await gong(args, { id, cwd, exit: 0 });
+      const { stdout } = await gong(args, { id, cwd, exit: 0 });
+      must(
+        nodes === 1 || !/^ +scenarios .*leader|wipe/m.test(stdout),
+        `shared data needs no failover or wipe:\n${stdout}`,
+      );
       log(`a hunt with --nodes ${nodes} found nothing`);
     }
   },
