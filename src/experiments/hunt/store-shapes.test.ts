@@ -260,6 +260,15 @@ test.each([SINGLE, TIERS, 'hasLeader: true'])(
   },
 );
 
+test.each(['1', '2', '3', '4'])(
+  'with the seed %s, the first clients that disconnect overwrite values',
+  async (seed) => {
+    const trials = await plan('hasLeader: true', { seed });
+    const first = trials.find(({ kind }) => kind === 'disconnects');
+    expect(first?.options.workload).toMatch(/^(rw-)?register\b/);
+  },
+);
+
 test('a hunt stops disconnecting clients that prove nothing behind a proxy', async () => {
   const trials = await plan(SINGLE, { exit: EXIT.provedNothing, budgetNs: 3_600 * SECOND });
   expect(trials.filter(({ kind }) => kind === 'disconnects')).toHaveLength(1);

@@ -61,7 +61,15 @@ export interface TrialKind {
   /** Whether the trial has one node, although the store normally has several. No replica then hides a loss. */
   readonly isSingleNode?: boolean;
   /** See `WorkloadRequest.purpose`. For `transactions`, a workload that writes several keys leads the mix. */
-  readonly purpose: 'writes' | 'commits' | 'reads' | 'fill' | 'contention' | 'transactions' | 'any';
+  readonly purpose:
+    | 'writes'
+    | 'overwrites'
+    | 'commits'
+    | 'reads'
+    | 'fill'
+    | 'contention'
+    | 'transactions'
+    | 'any';
   /** Whether the trial runs storage faults. These kinds share one `TimeAllowance`. */
   readonly isStorage?: true;
   /** Whether the first trial omits the faults that may repair data. The later ones alternate. */
@@ -319,7 +327,7 @@ export const DISCONNECT_TRIALS: TrialKind = defineScenarioKind(
   {
     name: 'disconnects',
     lengthNs: 9 * SECOND,
-    purpose: 'writes',
+    purpose: 'overwrites',
     startsWithoutRepairs: true,
     share: (state) => (hasHadTrial(state, 'disconnects') ? 6 : QUICK),
   },

@@ -367,9 +367,9 @@ export class TrialSource {
     if (kind.purpose === 'commits' || kind.purpose === 'reads' || kind.purpose === 'fill')
       return kind.purpose;
     // Every second trial of a kind that needs many writes has the other workloads too.
-    if (kind.purpose !== 'writes' || this.#turns.count(['trials', kind.name]) % 2 === 1)
-      return 'any';
-    return kind.isStorage && state.means.isTiered ? 'commits' : 'writes';
+    const needsWrites = kind.purpose === 'writes' || kind.purpose === 'overwrites';
+    if (!needsWrites || this.#turns.count(['trials', kind.name]) % 2 === 1) return 'any';
+    return kind.isStorage && state.means.isTiered ? 'commits' : kind.purpose;
   }
 
   #drawMix(

@@ -20,8 +20,9 @@ export interface WorkloadRequest {
    * A `calibration` begins with the default workload. For `writes`, two workloads with plain writes fill a log
    * soonest. For `commits`, transactions run alone, because each plain write would sync what they have left unsynced.
    * For `reads` they run alone too, because few of them commit. One workload with plain writes suffices to `fill` a store.
+   * `overwrites` is like `writes`, but its first workload replaces values, so that a failed write has something to destroy.
    */
-  readonly purpose: 'calibration' | 'writes' | 'commits' | 'reads' | 'fill' | 'any';
+  readonly purpose: 'calibration' | 'writes' | 'overwrites' | 'commits' | 'reads' | 'fill' | 'any';
   /** Whether a workload that writes several keys at once leads the mix, is part of it, or only takes its turns. */
   readonly transactions: 'first' | 'included' | 'in-turn';
   readonly readMode: string;
@@ -41,7 +42,7 @@ export function drawWorkloadMix(
   const groups = workloads.map((group) => group.filter(hasMode));
   const isFirst = purpose === 'calibration';
   const isPlain =
-    (purpose === 'writes' || purpose === 'fill') &&
+    (purpose === 'writes' || purpose === 'overwrites' || purpose === 'fill') &&
     isWorkloadOpen &&
     groups.flat().some(hasMarkers);
   // Among workloads without a turn, each group goes once before any goes twice.
@@ -57,8 +58,9 @@ export function drawWorkloadMix(
   // Only a list shows every lost, repeated and reordered write.
   const revealing = writers.find(({ workload }) => workload.model === 'list-append') ?? writers[0];
   const leading = transactions === 'first' && !isPlain ? revealing : undefined;
+  const overwriting = purpose === 'overwrites' ? due.find(overwritesValues) : undefined;
   const first = defined(
-    isFirst ? groups.flat()[0] : (leading ?? due[0]),
+    isFirst ? groups.flat()[0] : (leading ?? overwriting ?? due[0]),
     'no workload is supported',
   );
   const mix: [WorkloadChoice, ...WorkloadChoice[]] = [first];
@@ -99,4 +101,9 @@ export function hasMarkers({ workload }: WorkloadChoice): boolean {
 
 function canFill({ workload }: WorkloadChoice): boolean {
   return workload.settings?.includes(FILL_SETTING) === true;
+}
+
+function overwritesValues(choice: WorkloadChoice): boolean {
+  const { mutations, hasPermanentKeys } = choice.workload;
+  return canFill(choice) && mutations.includes('write') && hasPermanentKeys !== true;
 }
