@@ -265,7 +265,7 @@ test.each(['1', '2', '3', '4'])(
   async (seed) => {
     const trials = await plan('hasLeader: true', { seed });
     const first = trials.find(({ kind }) => kind === 'disconnects');
-    expect(first?.options.workload).toMatch(/^(rw-)?register\b/);
+    expect(first?.options.workload).toBe('rw-register');
   },
 );
 

@@ -20,7 +20,7 @@ export interface WorkloadRequest {
    * A `calibration` begins with the default workload. For `writes`, two workloads with plain writes fill a log
    * soonest. For `commits`, transactions run alone, because each plain write would sync what they have left unsynced.
    * For `reads` they run alone too, because few of them commit. One workload with plain writes suffices to `fill` a store.
-   * `overwrites` is like `writes`, but its first workload replaces values, so that a failed write has something to destroy.
+   * For `overwrites`, a workload that only replaces values runs alone, so that an interrupted write has something to destroy.
    */
   readonly purpose: 'calibration' | 'writes' | 'overwrites' | 'commits' | 'reads' | 'fill' | 'any';
   /** Whether a workload that writes several keys at once leads the mix, is part of it, or only takes its turns. */
@@ -68,6 +68,7 @@ export function drawWorkloadMix(
   const isAlone =
     !first.canShare ||
     purpose === 'fill' ||
+    overwriting !== undefined ||
     (isFirst && first.system.target.hasLeader === true) ||
     ((purpose === 'commits' || purpose === 'reads') && leading !== undefined);
   const most = leading === undefined ? WORKLOADS_PER_TRIAL_MAX : WORKLOADS_WITH_TRANSACTIONS_MAX;
@@ -105,5 +106,5 @@ function canFill({ workload }: WorkloadChoice): boolean {
 
 function overwritesValues(choice: WorkloadChoice): boolean {
   const { mutations, hasPermanentKeys } = choice.workload;
-  return canFill(choice) && mutations.includes('write') && hasPermanentKeys !== true;
+  return canFill(choice) && mutations.every((f) => f === 'write') && hasPermanentKeys !== true;
 }
