@@ -198,7 +198,7 @@ test.each([
 );
 
 test('the operations of a store accompany some turns of a scenario, and are optional there', async () => {
-  const trials = await drawTrials({ target: 'etcd', nodes: '3' });
+  const { trials } = await planHunt({ target: 'etcd', nodes: '3' }, { trialsMax: 150 });
   const listOperations = (name: string) =>
     trials.flatMap(({ rounds = [], faults }) =>
       rounds.includes(name)
