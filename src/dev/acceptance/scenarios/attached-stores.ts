@@ -2,14 +2,14 @@ import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
 import { requireProgram } from '../../../targets/install/find.ts';
-import { createTempDirectory, formatProcessResult, gong, ROOT } from '../gong.ts';
+import { createTempDirectory, formatProcessResult, gong } from '../gong.ts';
 import { requireExit } from '../inconclusive.ts';
 import { awaitParts } from '../concurrency.ts';
+import { EXAMPLES_DIR } from '../message-programs.ts';
 import { STORES_DIR } from '../own-stores.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const TARGET_LINES_MAX = 30;
-const EXAMPLES_DIR = path.join(ROOT, 'docs/examples');
 
 const STORES = [
   {

@@ -39,10 +39,11 @@ export const sqlite: Scenario = {
     for (const nodes of isShort ? [] : [1, 3]) {
       const args = `hunt --target ./target.ts --nodes ${nodes} --budget 5m`.split(' ');
       const { stdout } = await gong(args, { id, cwd, exit: 0 });
-      must(
-        nodes === 1 || !/^ +scenarios .*leader|wipe/m.test(stdout),
-        `shared data needs no failover or wipe:\n${stdout}`,
-      );
+      if (nodes > 1) {
+        const skipsFailover = /deposed-leader.*: needs a store that fails over/.test(stdout);
+        must(skipsFailover, `the hunt plans a failover on shared data:\n${stdout}`);
+        must(!stdout.includes('wipe'), `the hunt advises a wipe of shared data:\n${stdout}`);
+      }
       log(`a hunt with --nodes ${nodes} found nothing`);
     }
   },

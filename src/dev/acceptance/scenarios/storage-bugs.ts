@@ -1,12 +1,12 @@
 import { cp, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { HuntResult } from '../../../experiments/hunt/result.ts';
-import { createTempDirectory, formatProcessResult, gong, ROOT, runShellScript } from '../gong.ts';
+import { createTempDirectory, formatProcessResult, gong, runShellScript } from '../gong.ts';
 import { requireExit } from '../inconclusive.ts';
+import { EXAMPLES_DIR } from '../message-programs.ts';
 import { STORES_DIR } from '../own-stores.ts';
 import type { Scenario, ScenarioContext } from '../scenario.ts';
 
-const EXAMPLES_DIR = path.join(ROOT, 'docs/examples');
 /** The example for SQLite, with another engine behind the same HTTP interface. */
 const TURSO_TARGET = `
 import { target as sqlite } from './target.ts';
