@@ -8,7 +8,7 @@ import { must, type Scenario } from '../scenario.ts';
 
 const PYTHON_DRIVER = path.join(EXAMPLES_DIR, 'etcd_driver.py');
 const PYTHON_LINES_MAX = 50;
-const DRIVER_FAULTS = ['hang', 'crash', 'twice', 'late', 'garbage'];
+const DRIVER_FAULTS = ['hang', 'crash', 'twice', 'late', 'garbage', 'undecoded'];
 /** A misbehaving driver may let a run pass, prove nothing, or end with a usage error. */
 const EXITS_WITHOUT_BLAME = [0, 5, 64];
 
@@ -56,7 +56,7 @@ export const drivers: Scenario = {
 export const brokenDrivers: Scenario = {
   name: 'broken-drivers',
   promise:
-    'drivers that hang, crash, respond twice or late, or print garbage never cause a violation',
+    'drivers that hang, crash, respond twice or late, print garbage or do not decode values never cause a violation',
   async run({ isShort, id, log }) {
     await using directory = await createTempDirectory();
     const flags =

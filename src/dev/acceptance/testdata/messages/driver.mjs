@@ -50,6 +50,8 @@ function request(route, payload) {
 }
 
 const encode = (value) => (value === null ? null : JSON.stringify(value));
+/** This fault affects every read, because a mistyped value after correct ones is the store's violation. */
+const decode = fault === 'undecoded' ? (text) => text : JSON.parse;
 
 async function perform({ type, key, value, from, to }) {
   const result = await (type === 'read'
@@ -61,7 +63,7 @@ async function perform({ type, key, value, from, to }) {
     return { type: 'error', code: result.definite ? 11 : 13, text: result.error };
   return result.applied === false
     ? { type: 'error', code: 22 }
-    : { type: `${type}_ok`, value: JSON.parse(result.value) };
+    : { type: `${type}_ok`, value: decode(result.value) };
 }
 
 /** Each fault has variants. A variant strikes before or after the store has performed the request. */
@@ -92,12 +94,7 @@ const FAULTS = {
     () => print('x'.repeat(9 * 1024 ** 2)),
     (body) => respond(body.msg_id + 1e6, { type: `${body.type}_ok`, value: 1 }),
     (body) => respond(body.msg_id, { type: 'ok' }),
-    (body) =>
-      respond(body.msg_id, {
-        type: `${body.type}_ok`,
-        value: body.type === 'read' ? '1' : undefined,
-        ...(body.type !== 'read' && { type: 'error' }),
-      }),
+    (body) => respond(body.msg_id, { type: 'error' }),
     (body) => respond(body.msg_id, { type: 'error', code: 1000 }),
     (body) => respond(body.msg_id, { type: 'error', code: '11' }),
   ],
@@ -117,8 +114,8 @@ async function handle(body) {
     node = body;
     return respond(id, { type: 'init_ok' });
   }
-  if (fault === undefined || random() >= FAULT_PROBABILITY) return respond(id, await perform(body));
   const variants = FAULTS[fault];
+  if (!variants || random() >= FAULT_PROBABILITY) return respond(id, await perform(body));
   return variants[Number(seed) % variants.length](
     body,
     random() < 0.7 ? await perform(body) : undefined,
