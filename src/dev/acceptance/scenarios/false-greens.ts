@@ -54,7 +54,12 @@ const EXPECTED_SCRIPT_RESULTS: Readonly<Record<string, ExpectedScriptResult>> = 
   // The script only shows why a self-test must use the options of its suite.
   'nightly-raft-controls': { exits: [1, 0] },
   'nightly-resume': { exits: [1, 1, 1], lacks: /GONG-E181/ },
-  'nightly-text': { exits: [6], lacks: /^\s*::error title=from the store|(?<!\\)!\[x\]\(/m },
+  // GitHub shows an annotation as plain text, so only the summary must escape Markdown.
+  'nightly-text': {
+    exits: [6],
+    shows: [/^## .*!\\\[x\\\]\(/m],
+    lacks: /^\s*::error title=from the store|^(?!::error title=Gong).*(?<!\\)!\[x\]\(/m,
+  },
   'nightly-twice': { exits: [64, 1], shows: [/GONG-E560/] },
   'sweep-best': { exits: [0, 75, 0], shows: [/disqualified: refuses/] },
   'sweep-crash': { exits: [6, 6], lacks: /crash: 0/ },
