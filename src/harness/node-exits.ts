@@ -7,6 +7,7 @@ import { nodeLogPath } from '../results/paths.ts';
 import { FatalLineWatch } from './fatal-lines.ts';
 import type { RunFileWriters } from './run-files.ts';
 import type { HarnessOptions } from './run-options.ts';
+import { isPortInUse } from './startup/errors.ts';
 
 export interface NodeExitContext {
   readonly options: Pick<HarnessOptions, 'clock' | 'target' | 'paths' | 'onNodeExit'>;
@@ -24,6 +25,7 @@ export class NodeExitTracker {
   readonly #ready = new Set<string>();
   /** The process of each node at its last response. */
   readonly #servingPids = new Map<string, number>();
+  #hasSettled = false;
   #processes: Cluster['processes'];
   #fatalLines: FatalLineWatch | undefined;
   #stack: Cluster['stack'];
@@ -46,6 +48,10 @@ export class NodeExitTracker {
     const logOffset = this.#stack?.markServing(nodeId(node));
     // The earlier lines belong to failed starts, which the restart policy permits.
     if (logOffset !== undefined) this.#fatalLines?.ignoreLinesBefore(node, logOffset);
+  }
+
+  markSettled(): void {
+    this.#hasSettled = true;
   }
 
   /** After a fault has failed, the state of its victims is unknown, and no exit is their bug. */
@@ -85,8 +91,12 @@ export class NodeExitTracker {
   #handleExit({ pid, ...ended }: UnexpectedExit): void {
     const { node, code, signal, explainedBy } = ended;
     const wasSeen = code !== null || signal !== null;
+    // If a starting node could not open its port, another process may have answered its probes.
+    const lacksPort =
+      !this.#hasSettled && isPortInUse(nodeLogPath(this.#context.options.paths, node));
     const isFinding =
       this.#ready.has(node) &&
+      !lacksPort &&
       wasSeen &&
       explainedBy === undefined &&
       this.#failedFaultNs === Infinity;

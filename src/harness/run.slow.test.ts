@@ -560,6 +560,25 @@ describe('a cluster that does not settle', () => {
   });
 });
 
+test.each([
+  ['listen EADDRINUSE', 'startup', undefined],
+  ['assertion failed', 'startup', 'node-crashed'],
+  ['listen EADDRINUSE', 'the workload', 'node-crashed'],
+])('a responding node that exits with "%s" during %s is %s', async (line, when, finding) => {
+  const exits = [];
+  const { clock, store, go } = setUp({ onNodeExit: (exit) => exits.push(exit) });
+  if (when === 'startup') store.unresponsive.add(nodeId('n3'));
+  void clock.sleep(5 * SECOND).then(() => store.crash(nodeId('n2')));
+  mkdirSync(paths.logsDir, { recursive: true });
+  writeFileSync(join(paths.logsDir, 'n2.log'), `${line}\n`);
+  const error = await go().then(
+    () => undefined,
+    (thrown) => thrown,
+  );
+  expect(exits.map((exit) => exit.finding)).toEqual([finding]);
+  if (finding === undefined) expect(error).toMatchObject({ code: 'GONG-E033' });
+});
+
 test('a node that crashes during a run with kill faults is restarted and reported', async () => {
   const { clock, store, go } = setUp({}, 'kill:one');
   void clock.sleep(18 * SECOND).then(() => store.crash(nodeId('n4')));

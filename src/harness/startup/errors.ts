@@ -68,7 +68,7 @@ export function exitedAtStartError(
   });
 }
 
-function isPortInUse(log: string): boolean {
+export function isPortInUse(log: string): boolean {
   return lastLines(log).some((line) => /EADDRINUSE|address already in use/i.test(line));
 }
 

@@ -59,7 +59,9 @@ export async function waitForStableCluster(start: StartingCluster, restarts = 0)
     if (mistake === undefined) plausibleNs = clock.now();
     else if (clock.now() - plausibleNs > MISTAKE_CONFIRMATION_NS) throw fail(mistake);
   }
-  if (observer.isSettled() || signal.aborted) return;
+  // The run reports a crash itself. Any other exit means that a node did not start.
+  const hasStarted = observer.isSettled() && exits.every(({ finding }) => finding !== undefined);
+  if (hasStarted || signal.aborted) return;
   if (exits.length === 0 && needsRestart()) {
     for (const node of cluster.nodes) await cluster.processes?.kill(node);
     for (const node of cluster.nodes) await cluster.processes?.start(node);
