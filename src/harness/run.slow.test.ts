@@ -565,7 +565,7 @@ test.each([
   ['assertion failed', 'startup', 'node-crashed'],
   ['listen EADDRINUSE', 'the workload', 'node-crashed'],
 ])('a responding node that exits with "%s" during %s is %s', async (line, when, finding) => {
-  const exits = [];
+  const exits: { finding?: string }[] = [];
   const { clock, store, go } = setUp({ onNodeExit: (exit) => exits.push(exit) });
   if (when === 'startup') store.unresponsive.add(nodeId('n3'));
   void clock.sleep(5 * SECOND).then(() => store.crash(nodeId('n2')));
