@@ -561,18 +561,23 @@ describe('a cluster that does not settle', () => {
 });
 
 test.each([
-  ['listen EADDRINUSE', 'startup', undefined],
-  ['assertion failed', 'startup', 'node-crashed'],
-  ['listen EADDRINUSE', 'the workload', 'node-crashed'],
-])('a responding node that exits with "%s" during %s is %s', async (line, when, finding) => {
-  const exits: { finding?: string }[] = [];
-  const { clock, store, go } = setUp({ onNodeExit: (exit) => exits.push(exit) });
+  ['listen EADDRINUSE', 'startup', false, 'GONG-E033'],
+  ['assertion failed', 'startup', true, 'GONG-E033'],
+  ['listen EADDRINUSE', 'the workload', true, undefined],
+])('an exit with "%s" during %s counts as a crash: %s', async (line, when, isCrash, code) => {
+  const crashes: boolean[] = [];
+  const { clock, store, go } = setUp({
+    onNodeExit: ({ finding }) => crashes.push(finding !== undefined),
+  });
   if (when === 'startup') store.unresponsive.add(nodeId('n3'));
   void clock.sleep(5 * SECOND).then(() => store.crash(nodeId('n2')));
   mkdirSync(paths.logsDir, { recursive: true });
   writeFileSync(join(paths.logsDir, 'n2.log'), `${line}\n`);
-  await Promise.allSettled([go()]);
-  expect(exits.map((exit) => exit.finding)).toEqual([finding]);
+  const thrown = await go().then(
+    () => undefined,
+    (error) => error.code ?? error,
+  );
+  expect({ crashes, thrown }).toEqual({ crashes: [isCrash], thrown: code });
 });
 
 test('a node that crashes during a run with kill faults is restarted and reported', async () => {

@@ -220,6 +220,21 @@ test.each([
   });
 });
 
+test('a node that exits before its first response fails the start, even if its probes succeed', async () => {
+  let hasExited = false;
+  const { error } = await run({
+    target: (_working, _seconds, store) => ({
+      async probe() {
+        if (!hasExited) store.crash(nodeId('n2'));
+        hasExited = true;
+        return {};
+      },
+      hasLeader: false,
+    }),
+  });
+  expect(error).toMatchObject({ kind: 'usage', code: 'GONG-E033' });
+});
+
 test('the bootstrap step repeats until it succeeds or the time to start is over', async () => {
   let calls = 0;
   const bootstrap = async () => (++calls < 3 ? { failure: 'refused' } : undefined);
