@@ -11,7 +11,7 @@ const LINK_DELAY_RANGE_MS = { min: 50, max: 200 };
 /** The maximum that a schedule file may specify. */
 const LINK_DELAY_NS_MAX = 60 * SECOND;
 
-/** Evidence that the links delayed traffic and that an operation on a victim was slowed. */
+/** Evidence that the links delayed traffic and that an operation on a serving victim was slowed. */
 const trafficDelayed: EvidenceRequirement = {
   name: 'slowed',
   service: 'slow',
@@ -24,7 +24,9 @@ const trafficDelayed: EvidenceRequirement = {
       );
     }
     const { ok, fail, info, slowed: slowedCount = 0 } = victimOperations;
-    if (slowedCount > 0 || mayGoUnnoticedByClients(fault)) return undefined;
+    // A follower that refuses every request does so without its links.
+    const refusesAll = fail > 0 && ok + info === 0;
+    if (slowedCount > 0 || refusesAll || mayGoUnnoticedByClients(fault)) return undefined;
     const found = ok + fail + info === 0 ? 'none was sent' : `all ${ok + fail + info} took less`;
     return (
       `expected an operation on the victims to take at least the delay, but ${found}: use more ` +

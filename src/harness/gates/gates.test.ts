@@ -258,6 +258,18 @@ test.each<[string, string, Partial<Injected>, RegExp]>([
   ['slowed', 'no byte was delayed', { links }, /to be delayed/],
   ['slowed', 'no operation was slowed', { victimOperations: untouched }, /all 12 /],
   ['slowed', 'no operation was sent', { victimOperations: { ...untouched, ok: 0 } }, /none/],
+  [
+    'slowed',
+    'the victims refused some operations and served the others at once',
+    { victimOperations: { ...untouched, fail: 3 } },
+    /all 15 /,
+  ],
+  [
+    'slowed',
+    'the victims refused every operation and no byte was delayed',
+    { links, victimOperations: { ...untouched, ok: 0, fail: 3 } },
+    /to be delayed/,
+  ],
   ['connections-reset', 'there was no connection to reset', { links }, /to be reset/],
   [
     'connections-reset',
@@ -283,6 +295,11 @@ test.each<[string, string, Partial<Injected>, RegExp]>([
   expect(failures(fault, { electionTimeoutNsMax: 1e9 })).toMatchObject([
     { gate: `fault-2-${evidence}`, sentence: expect.stringMatching(explanation) },
   ]);
+});
+
+test('delayed traffic proves a slow link to victims that refuse every operation', () => {
+  const fault = { ...shown['slowed'], victimOperations: { ...untouched, ok: 0, fail: 3 } };
+  expect(failures(fault as Injected)).toEqual([]);
 });
 
 test('a bridge partition needs operations at both ends, but none at the node in the middle', () => {
