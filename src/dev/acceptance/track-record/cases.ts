@@ -10,7 +10,7 @@ export interface TrackRecordCase {
   readonly flags: string;
   /** Operations per second; by default 300. */
   readonly rate?: number;
-  /** The duration of a run that must pass; by default 20 s. */
+  /** The duration of a run that must pass (by default 20 s), or the time limit for a finding (60 s). */
   readonly seconds?: number;
   /** The number of seeds; by default 5 for a finding, and otherwise 10. */
   readonly seeds?: number;
@@ -233,8 +233,9 @@ export const TRACK_RECORD_CASES: readonly TrackRecordCase[] = [
     name: 'CockroachDB, racing inserts',
     target: 'cockroachdb',
     promise: 'linearizable',
-    // Only about one race in 20 shows the bug, and one node serves more races than a cluster.
-    flags: '--nodes 1 --workload register --duration 1m',
+    // Only about one race in 50 shows the bug, and one node serves more races than a cluster.
+    flags: '--nodes 1 --workload register --duration 3m',
+    seconds: 180,
     finding: TWO_CREATES_FINDING,
   },
   {

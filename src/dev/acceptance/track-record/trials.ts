@@ -88,8 +88,9 @@ async function runTrial(
     problems.push(`exit ${code} ${error}`.trim());
   } else if (finding !== undefined) {
     if (!finding.isIn(run.verdict)) problems.push(`exit ${code}, but no ${finding.name}`);
-    if (limit) limit(`${of.name}: seconds`, seconds, { max: DETECTION_SECONDS_MAX });
-    else if (!isShort && seconds > DETECTION_SECONDS_MAX) problems.push('found too late');
+    const max = of.seconds ?? DETECTION_SECONDS_MAX;
+    if (limit) limit(`${of.name}: seconds`, seconds, { max });
+    else if (!isShort && seconds > max) problems.push('found too late');
   }
   if (run !== undefined && problems.length === 0) await rm(run.directory, { recursive: true });
   const directoryNote = run === undefined ? '' : ` (${run.directory})`;
