@@ -172,7 +172,8 @@ export function parseLine(
   }
   const fields = value as Readonly<Record<string, Json | undefined>>;
   // Deep nesting would overflow the stack of the functions that traverse the value.
-  if (exceedsDepth(fields as Json, NESTING_DEPTH_MAX + 1)) {
+  // Each level takes two brackets.
+  if (text.length > 2 * NESTING_DEPTH_MAX && exceedsDepth(fields as Json, NESTING_DEPTH_MAX + 1)) {
     return `values are nested more than ${NESTING_DEPTH_MAX} levels deep`;
   }
   const inexact = LONG_NUMBER_PATTERN.test(text) ? findInexactNumber(text, value) : undefined;

@@ -29,6 +29,11 @@ const BUNDLED_DEPENDENCIES: readonly BundledDependency[] = [
     optional: ['cpu-features'],
   },
   { name: 'protobufjs', exports: ['default'], optional: [] },
+  {
+    name: 'prom-client',
+    exports: ['collectDefaultMetrics', 'Counter', 'Gauge', 'Histogram', 'Registry'],
+    optional: [],
+  },
   { name: 'zod', exports: ['z'], optional: [] },
   {
     name: 'hdr-histogram-js',

@@ -15,7 +15,7 @@ export function readCpuNs(pid: number): number {
 
 /** Measures the CPU time that process groups and their descendants use after construction. */
 export class ProcessGroupCpuMeter {
-  readonly #trees: readonly ProcessTree[];
+  readonly #tree: ProcessTree;
   /**
    * The members whose parent is not a member. Any other member's CPU time passes to its parent on
    * exit.
@@ -25,8 +25,8 @@ export class ProcessGroupCpuMeter {
 
   /** @param groups - the pids of the group leaders; empty if the nodes are remote */
   constructor(groups: readonly number[]) {
-    this.#trees = groups.map((group) => new ProcessTree(group));
-    const members = this.#memberPids();
+    this.#tree = new ProcessTree(...groups);
+    const members = this.#tree.members();
     this.#roots = members.filter((pid) => {
       const parent = readParentAndGroup(pid)?.parent;
       return parent !== undefined && !members.includes(parent);
@@ -36,13 +36,9 @@ export class ProcessGroupCpuMeter {
 
   /** Returns the CPU time used so far; undefined if a node has exited or none is local. */
   readCpuTimeNs(): number | undefined {
-    const members = this.#memberPids();
+    const members = this.#tree.members();
     const isComplete = this.#roots.length > 0 && this.#roots.every((pid) => members.includes(pid));
     return isComplete ? Math.max(0, totalCpuNs(members) - this.#firstNs) : undefined;
-  }
-
-  #memberPids(): readonly number[] {
-    return this.#trees.flatMap((tree) => tree.members());
   }
 }
 

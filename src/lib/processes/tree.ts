@@ -1,23 +1,24 @@
 import { listProcesses, type ParentAndGroupIds, readParentAndGroup } from './usage.ts';
 
 /**
- * The processes of one node: its process group and all descendants. The group alone is not enough,
+ * The processes of nodes: their process groups and all descendants. The group alone is not enough,
  * because a PostgreSQL backend calls `setsid`. Empty where there is no `/proc`.
  */
 export class ProcessTree {
-  readonly #leader: number;
+  readonly #leaders: readonly number[];
   /** Whether each process on the machine is a member. Membership outlives a parent's exit. */
   #membership = new Map<number, boolean>();
 
-  /** @param leader - the first process of the node, which leads its process group */
-  constructor(leader: number) {
-    this.#leader = leader;
+  /** @param leaders - the first process of each node, which leads its process group */
+  constructor(...leaders: readonly number[]) {
+    this.#leaders = leaders;
     this.members();
   }
 
   /** Returns the current members. Reads only new processes, so it is cheap enough under load. */
   members(): readonly number[] {
-    const known = this.#membership;
+    const [known, leaders] = [this.#membership, this.#leaders];
+    if (leaders.length === 0) return [];
     const pids = listProcesses();
     const added = new Map<number, ParentAndGroupIds | undefined>(
       pids.filter((pid) => !known.has(pid)).map((pid) => [pid, readParentAndGroup(pid)]),
@@ -25,7 +26,7 @@ export class ProcessTree {
     const isMember = (pid: number): boolean => {
       const lineage = added.get(pid);
       if (lineage === undefined) return known.get(pid) ?? false;
-      return pid === this.#leader || lineage.group === this.#leader || isMember(lineage.parent);
+      return leaders.includes(pid) || leaders.includes(lineage.group) || isMember(lineage.parent);
     };
     this.#membership = new Map(pids.map((pid) => [pid, isMember(pid)]));
     return pids.filter((pid) => this.#membership.get(pid) === true);
