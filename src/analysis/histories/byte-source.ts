@@ -84,13 +84,16 @@ class PrefetchingFileSource implements ByteSource {
   readonly isCompressed = false;
   position = 0;
   readonly #file: FileHandle;
-  #given = new Uint8Array(READ_CHUNK_BYTES);
-  #ahead = new Uint8Array(READ_CHUNK_BYTES);
+  #given: Uint8Array;
+  #ahead: Uint8Array;
   #reading: Promise<Uint8Array> | undefined;
 
   constructor(file: FileHandle, size: number) {
     this.#file = file;
     this.size = size;
+    // Large buffers cause garbage collections. A file that reports no size may still have content.
+    const bytes = size === 0 ? READ_CHUNK_BYTES : Math.min(size, READ_CHUNK_BYTES);
+    [this.#given, this.#ahead] = [new Uint8Array(bytes), new Uint8Array(bytes)];
   }
 
   async next(): Promise<Uint8Array> {

@@ -11,7 +11,16 @@ export type SetupRequest = Pick<Setup, 'name' | 'seed'>;
 
 /** A setup spends part of its time waiting for files, so the processes outnumber the cores. */
 const PROCESSES = Math.min(availableParallelism() + 1, 8);
-const NODE_FLAGS = ['--min-semi-space-size=64', '--max-semi-space-size=64', '--single-threaded-gc'];
+/** Full garbage collections are rare with these flags. Each one also discards optimized code. */
+const NODE_FLAGS = [
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  '--single-threaded-gc',
+  '--initial-old-space-size=768',
+  '--heap-growing-percent=400',
+  '--external-memory-accounted-in-global-limit',
+  '--no-memory-reducer',
+];
 
 const MEMORY_DIRECTORY = '/dev/shm';
 const MEMORY_DIRECTORY_BYTES_MIN = 2 ** 32;
