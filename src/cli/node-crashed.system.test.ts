@@ -47,10 +47,12 @@ function createProject(planted: PlantedStoreBugs, prelude = ':') {
 }
 
 const RUN = 'run --target ./my-target.ts --nodes 1 --duration 3s';
+/** On a busy machine, three seconds are too short for the operations that precede a crash. */
+const RUN_UNTIL_CRASH = RUN.replace('3s', '15s');
 
 test.concurrent('a node crash gives exit code 6 and appears in every report of the run', async () => {
   const { gong, read } = createProject({ dieAfter: 50, serviceMs: 5 });
-  const run = await gong(RUN);
+  const run = await gong(RUN_UNTIL_CRASH);
   expect(run.status).toBe(6);
   expect(run.stdout).toMatch(/^LINEARIZABLE$/m);
   const crashPattern = /^NODE CRASHED {2}node n1 .*: exit 1\n.*logs\/n1\.log:\n {4}http:\/\/127/m;
@@ -71,7 +73,7 @@ test.concurrent('a node crash gives exit code 6 and appears in every report of t
 
 test.concurrent('a violation takes precedence over a node crash, and both are reported', async () => {
   const { gong } = createProject({ dieAfter: 200, loseEvery: 2 });
-  const run = await gong(`${RUN} --json`);
+  const run = await gong(`${RUN_UNTIL_CRASH} --json`);
   expect(run.status).toBe(1);
   expect(JSON.parse(run.stdout)).toMatchObject({
     exit: 1,

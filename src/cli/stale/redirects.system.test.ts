@@ -31,8 +31,14 @@ export const target = {
   },
 };`;
 
-/** Probes a primary and a replica without data, and then measures the stored run. */
-async function probe(replica: 'redirects' | 'forwards') {
+/** With fewer writes, a probe proves nothing for that reason alone. */
+const WRITES_MIN = 10;
+
+/**
+ * Probes a primary and a replica without data, and then measures the stored run. On a busy machine,
+ * a probe that completes too few writes is repeated with a longer duration.
+ */
+async function probe(replica: 'redirects' | 'forwards', seconds = 2) {
   await using owned = new AsyncDisposableStack();
   const listen = async (listener: RequestListener): Promise<string> => {
     const server = owned.use(createServer(listener)).listen(0, '127.0.0.1');
@@ -59,11 +65,13 @@ async function probe(replica: 'redirects' | 'forwards') {
     '--endpoints',
     `${primary},${second}`,
     '--duration',
-    '2s',
+    `${seconds}s`,
     '--results-dir',
     results,
     ...limit,
   ]);
+  const writes = project.read('results/latest/history.jsonl').match(/"type":"ok".*"f":"write"/g);
+  if ((writes?.length ?? 0) < WRITES_MIN && seconds < 30) return await probe(replica, 4 * seconds);
   const summary = project.read('results/latest/stale.md');
   const stored = await gong(['stale', join(results, 'latest'), '--json', ...limit]);
   return { live, summary, stored: { ...stored, json: JSON.parse(stored.stdout) as unknown } };

@@ -1,4 +1,4 @@
-import { globSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { type Measure, must, type Scenario } from './scenario.ts';
@@ -29,8 +29,7 @@ export async function selectScenarios(args: readonly string[]): Promise<Scenario
     },
     allowPositionals: true,
   });
-  const scenarios = await importScenarios('scenarios');
-  const limits = await importPerformanceLimits();
+  const { scenarios, limits } = await importCandidates(positionals);
   const measure = (['limits', 'rates'] as const).find((one) => values[one]);
   const measured = [...limits, ...scenarios].filter(({ measures }) => measures === measure);
   const all = scenarios.filter(({ nightlyOnly }) => !values.short || nightlyOnly === undefined);
@@ -61,16 +60,34 @@ export async function selectScenarios(args: readonly string[]): Promise<Scenario
   return { scenarios: share, isShort: values.short, enforces, recordFile: values.record };
 }
 
+/** Importing every scenario takes seconds, so the files that mention the names are tried first. */
+async function importCandidates(
+  names: readonly string[],
+): Promise<Readonly<Record<'scenarios' | 'limits', readonly Scenario[]>>> {
+  const scenarios = await importScenarios('scenarios', names);
+  const limits = await importPerformanceLimits(names);
+  const found = new Set([...scenarios, ...limits].map(({ name }) => name));
+  return names.every((name) => found.has(name)) ? { scenarios, limits } : importCandidates([]);
+}
+
 /** Imports the scenarios that only measure performance. Their limits are always enforced. */
-export async function importPerformanceLimits(): Promise<readonly Scenario[]> {
-  const limits = await importScenarios('../benchmarks/limits');
+export async function importPerformanceLimits(
+  names: readonly string[] = [],
+): Promise<readonly Scenario[]> {
+  const limits = await importScenarios('../benchmarks/limits', names);
   return limits.map((one) => ({ ...one, measures: 'limits' }));
 }
 
-/** Imports every scenario that a file of the folder exports. */
-async function importScenarios(folder: string): Promise<Scenario[]> {
+/** Imports the scenarios of the folder's files that mention one of the names, or of all if there is none. */
+async function importScenarios(folder: string, names: readonly string[]): Promise<Scenario[]> {
   const cwd = path.join(import.meta.dirname, folder);
-  const files = globSync('*.ts', { cwd }).toSorted();
+  const mentionsName = (file: string): boolean => {
+    const text = readFileSync(path.join(cwd, file), 'utf8');
+    return names.some((name) => text.includes(`name: '${name}'`));
+  };
+  const files = globSync('*.ts', { cwd })
+    .filter((file) => names.length === 0 || mentionsName(file))
+    .toSorted();
   const modules: object[] = await Promise.all(files.map((file) => import(path.join(cwd, file))));
   return modules.flatMap(Object.values).filter((value) => typeof value.run === 'function');
 }
