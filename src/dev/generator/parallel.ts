@@ -1,6 +1,6 @@
 import { fork } from 'node:child_process';
 import { existsSync, statfsSync } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
+import { availableParallelism, tmpdir, totalmem } from 'node:os';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import type { Observation } from './observation.ts';
 import { judge } from './oracle.ts';
@@ -9,8 +9,10 @@ import type { JudgedSetup } from './trials.ts';
 
 export type SetupRequest = Pick<Setup, 'name' | 'seed'>;
 
+/** With the flags below, a process takes about half of this. */
+const PROCESS_BYTES = 3 * 2 ** 30;
 /** A setup spends part of its time waiting for files, so the processes outnumber the cores. */
-const PROCESSES = Math.min(availableParallelism() + 1, 8);
+const PROCESSES = Math.min(availableParallelism() + 1, 8, Math.ceil(totalmem() / PROCESS_BYTES));
 /** Full garbage collections are rare with these flags. Each one also discards optimized code. */
 const NODE_FLAGS = [
   '--min-semi-space-size=64',
