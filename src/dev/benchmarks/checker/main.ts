@@ -8,7 +8,7 @@ import { isBundleCurrent } from '../../../cli/runtime/bundle-stamp.mjs';
 import { runShellScript } from '../../acceptance/gong.ts';
 import { buildReleaseRows, type CpuRow, measureCpuRow } from './cpu-rows.ts';
 import { buildCustomRows } from './custom/rows.ts';
-import { buildRelease } from './release-ratio.ts';
+import { buildRelease } from '../../acceptance/released/checkout.ts';
 import { median } from './measure.ts';
 import { type MeasureOptions, type RowMeasurement, measureRow } from './measure-row.ts';
 import {

@@ -1,12 +1,6 @@
 import path from 'node:path';
-import {
-  createTempDirectory,
-  GONG_PROGRAM,
-  ROOT,
-  runShellScript,
-  startProcess,
-} from '../../acceptance/gong.ts';
-import { extractCommit } from '../../acceptance/released/checkout.ts';
+import { createTempDirectory, GONG_PROGRAM, startProcess } from '../../acceptance/gong.ts';
+import { buildRelease } from '../../acceptance/released/checkout.ts';
 import { runInTimeSlices } from '../time-slices.ts';
 import { listCheckFlags } from './measure-row.ts';
 import { median, writeGeneratedHistory } from './measure.ts';
@@ -15,13 +9,6 @@ import type { CheckerBenchmarkCase } from './rows.ts';
 const ROUNDS = 3;
 /** Each check is suspended for half of this time. */
 const BUDGET = '120s,2GiB';
-
-/** Builds a commit in an empty directory, and returns its entry point. */
-export async function buildRelease(commit: string, directory: string, id: string): Promise<string> {
-  await extractCommit(commit, directory, id);
-  await runShellScript('npm run build', directory, id);
-  return path.join(directory, path.relative(ROOT, GONG_PROGRAM));
-}
 
 /** Yields the duration of each row's check, relative to that of a release in the same seconds. */
 export async function* measureAgainstRelease(

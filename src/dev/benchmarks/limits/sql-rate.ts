@@ -6,14 +6,8 @@ import { makeMariadbTarget } from '../../../targets/mariadb/index.ts';
 import { MYSQL_DRIVER_AND_DIALECT } from '../../../targets/mariadb/wire.ts';
 import { makePostgresTarget } from '../../../targets/postgres/index.ts';
 import { PG_DRIVER_AND_DIALECT } from '../../../targets/postgres/wire.ts';
-import {
-  createTempDirectory,
-  GONG_PROGRAM,
-  ROOT,
-  runShellScript,
-  startProcess,
-} from '../../acceptance/gong.ts';
-import { extractCommit } from '../../acceptance/released/checkout.ts';
+import { createTempDirectory, GONG_PROGRAM, startProcess } from '../../acceptance/gong.ts';
+import { buildRelease } from '../../acceptance/released/checkout.ts';
 import { must, type Scenario } from '../../acceptance/scenario.ts';
 import { runPgbench, showPgbenchScript } from '../../testing/pgbench.ts';
 import { execute, launch, type ServerContext } from '../../testing/secured-servers.ts';
@@ -135,9 +129,7 @@ export const sqlReads: Scenario = {
     await using stack = new AsyncDisposableStack();
     const context = await createContext(stack, id);
     const checkout = stack.use(await createTempDirectory());
-    await extractCommit(DRIVER_COMMIT, checkout.path, id);
-    await runShellScript('npm run build', checkout.path, id);
-    const earlier = path.join(checkout.path, path.relative(ROOT, GONG_PROGRAM));
+    const earlier = await buildRelease(DRIVER_COMMIT, checkout.path, id);
     const ratios: number[] = [];
     for (const name of ['postgres', 'mariadb'] as const) {
       const url = await startServer(context, name);
