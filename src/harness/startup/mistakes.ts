@@ -94,8 +94,11 @@ export async function findClosedPeerPort({
   if (cluster.hasLinkProxies !== true || (await countLinkConnections(cluster)) === 0)
     return undefined;
   const all = await Promise.all(cluster.nodes.map(async (node) => cluster.readSockets?.(node)));
+  // A node without its client port is starting or stopping.
+  const servesOnlyClients = (one: NodeSockets | undefined): boolean =>
+    one !== undefined && listensOn(one, one.clientPort) && !listensOn(one, one.peerPort);
   // In some stores only the primary accepts connections.
-  if (all.some((one) => one === undefined || listensOn(one, one.peerPort))) return undefined;
+  if (!all.every(servesOnlyClients)) return undefined;
   const [[node], [sockets]] = [cluster.nodes, all];
   if (node === undefined || sockets === undefined) return undefined;
   return {

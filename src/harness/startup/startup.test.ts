@@ -84,14 +84,18 @@ const mistake = (what: RegExp) => ({
 });
 
 /** Returns a target whose writes have this result until the given time. */
-function failingWrites(completion: Completion, untilSeconds = Infinity): Setup['target'] & {} {
+function failingWrites(
+  completion: Completion,
+  untilSeconds = Infinity,
+  functions = ['write'],
+): Setup['target'] & {} {
   return (working, seconds) => ({
     connect(url, options) {
       const client = working.connect(url, options);
       return {
         ...client,
         invoke: async (invocation, deadlineNs) => {
-          if (invocation.f !== 'write' || seconds() >= untilSeconds)
+          if (!functions.includes(invocation.f) || seconds() >= untilSeconds)
             return client.invoke(invocation, deadlineNs);
           await client.invoke({ ...invocation, f: 'read', value: null }, deadlineNs);
           return completion;
@@ -100,6 +104,11 @@ function failingWrites(completion: Completion, untilSeconds = Infinity): Setup['
     },
   });
 }
+
+const unavailable = failingWrites({ type: 'info', error: 'status 503' }, Infinity, [
+  'write',
+  'cas',
+]);
 
 describe('an evident mistake ends a run within seconds', () => {
   test.each<[string, Setup, RegExp]>([
@@ -129,6 +138,11 @@ describe('an evident mistake ends a run within seconds', () => {
       },
       /every write operation fails/,
     ],
+    [
+      'a closed peer port of a store without a leader',
+      { target: unavailable, ports: [CLIENT_PORT], plan: [PARTITION] },
+      /nothing listens on n1's peer port 7101/,
+    ],
     ['unused links', { traffic: () => ({ connections: 0 }), plan: [PARTITION] }, /bypass/],
   ])('%s', async (_, setup, what) => {
     const { error, seconds } = await run(setup);
@@ -152,7 +166,16 @@ describe('a run continues', () => {
       'after a wrong probe within the declared time to start',
       { target: readyAfter(20, { failure: '404', isMistake: true }, { startNsMax: 30 * SECOND }) },
     ],
-    ['if writes are unavailable', { target: failingWrites({ type: 'info', error: 'status 503' }) }],
+    ['if writes are unavailable', { target: unavailable }],
+    ['if dying nodes have closed all ports', { target: unavailable, ports: [] }],
+    [
+      'if restarted nodes have not yet opened their peer ports',
+      {
+        target: unavailable,
+        ports: [CLIENT_PORT],
+        plan: [{ ...PARTITION, kind: 'kill', shape: 'all', atNs: 3 * SECOND }],
+      },
+    ],
     ['if a write succeeds', { target: failingWrites({ type: 'fail', error: 'status 404' }, 3) }],
     ['with unused links if no fault needs them', { traffic: () => ({ connections: 0 }) }],
   ])('%s', async (_, setup) => {
